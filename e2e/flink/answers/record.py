@@ -16,7 +16,8 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
-from e2e.flink.answers.queries import Group, groups
+from e2e.flink.answers.group import Group
+from e2e.flink.answers.queries import groups
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[2]

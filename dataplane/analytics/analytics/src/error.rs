@@ -7,6 +7,9 @@ use sqlparser::tokenizer::{Location, Span};
 
 use crate::expression::Fault;
 
+/// The advice for Flink SQL that has no counterpart in this engine.
+pub(crate) const NEEDS_FLINK: &str = "Apache Flink can run this: set spec.runtime to Flink";
+
 /// Why an application was refused.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SqlError {
@@ -14,22 +17,38 @@ pub struct SqlError {
     /// Line and column, from 1. Both are 0 if the place is unknown.
     place: (u64, u64),
     hint: Option<String>,
-    is_missing_table: bool,
+    cause: Option<ErrorCause>,
+}
+
+/// The causes to which callers react.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum ErrorCause {
+    MissingTable,
+    TimeMode,
 }
 
 impl SqlError {
     pub(crate) fn new(message: impl Into<String>) -> SqlError {
-        SqlError { message: message.into(), place: (0, 0), hint: None, is_missing_table: false }
+        SqlError { message: message.into(), place: (0, 0), hint: None, cause: None }
     }
 
     pub(crate) fn of_missing_table(self) -> SqlError {
-        SqlError { is_missing_table: true, ..self }
+        SqlError { cause: Some(ErrorCause::MissingTable), ..self }
     }
 
     /// True if a join names something that does not exist, which can be a reference table.
     #[must_use]
     pub fn is_missing_table(&self) -> bool {
-        self.is_missing_table
+        self.cause == Some(ErrorCause::MissingTable)
+    }
+
+    pub(crate) fn of_time_mode(self) -> SqlError {
+        SqlError { cause: Some(ErrorCause::TimeMode), ..self }
+    }
+
+    /// True if the query may be valid when its rows are processed by another kind of time.
+    pub(crate) fn depends_on_time_mode(&self) -> bool {
+        self.cause == Some(ErrorCause::TimeMode)
     }
 
     pub(crate) fn at(self, span: Span) -> SqlError {

@@ -223,6 +223,7 @@ pub(super) struct Catalog {
     /// True to plan tables with their event time, which only some queries need.
     has_event_time: Cell<bool>,
     needs_event_time: Cell<bool>,
+    time_mode: Cell<flink::TimeMode>,
     relations: Vec<Relation>,
     tables: Range<usize>,
     functions: Vec<UserFunction>,
@@ -249,6 +250,7 @@ impl Catalog {
             fits_texts: true,
             has_event_time: Cell::new(false),
             needs_event_time: Cell::new(false),
+            time_mode: Cell::new(flink::TimeMode::Event),
             relations,
             tables,
             functions: Vec::new(),

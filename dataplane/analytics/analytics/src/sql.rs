@@ -5,15 +5,18 @@
 
 pub(crate) mod dialect;
 pub(crate) mod flink;
+mod json;
 mod parser;
 mod query;
 mod reserved;
 mod statement;
+mod syntax;
 mod tokens;
 
 use sqlparser::ast::{DataType, Expr, Ident, OrderByExpr, WindowSpec};
 use sqlparser::tokenizer::Span;
 
+pub(crate) use json::JsonClause;
 pub(crate) use reserved::{is_hidden_column, is_reserved};
 pub(crate) use statement::{parse, parse_query, parse_type};
 

@@ -96,6 +96,33 @@ impl<'a> Arguments<'a> {
         self.collect::<Int64Array, _>(function)
     }
 
+    pub(crate) fn collect_booleans(
+        &self,
+        function: impl FnMut(usize) -> Result<Option<bool>, Fault>,
+    ) -> Result<ArrayRef, Fault> {
+        self.collect::<BooleanArray, _>(function)
+    }
+
+    pub(crate) fn collect_bytes(
+        &self,
+        function: impl FnMut(usize) -> Result<Option<Vec<u8>>, Fault>,
+    ) -> Result<ArrayRef, Fault> {
+        self.collect::<LargeBinaryArray, _>(function)
+    }
+
+    /// As [`collect`](Self::collect) for floating-point numbers. NaN and infinity are errors.
+    pub(crate) fn collect_finite(
+        &self,
+        mut function: impl FnMut(usize) -> Result<Option<f64>, Fault>,
+    ) -> Result<ArrayRef, Fault> {
+        self.collect::<Float64Array, _>(|row| match function(row)? {
+            Some(result) if !result.is_finite() => {
+                Err(Fault::new("the function has no result for this number"))
+            }
+            result => Ok(result),
+        })
+    }
+
     /// As [`collect`](Self::collect) for texts, which can be much longer than the arguments.
     pub(crate) fn collect_texts(
         &self,

@@ -2,12 +2,16 @@
 //!
 //! The tests compare them with the recorded answers of Apache Flink, in `cases/flink`.
 
+pub(crate) mod calendar;
 pub(crate) mod cast;
+pub(crate) mod encoding;
 pub(crate) mod json;
+pub(crate) mod json_path;
 pub(crate) mod number;
 pub(crate) mod regex;
 pub(crate) mod text;
 pub(crate) mod time;
+pub(crate) mod url;
 
 /// Defines functions that are NULL if an argument is. Each argument has the method of `Arguments` that reads it.
 macro_rules! strict_functions {

@@ -13,7 +13,7 @@ use crate::rows::Scalar;
 use crate::time::time_of_day;
 use crate::types::Type;
 
-const DIVISION_BY_ZERO: &str = "division by zero";
+pub(super) const DIVISION_BY_ZERO: &str = "division by zero";
 const OVERFLOW: &str = "the result is too large for its type";
 
 pub(crate) static ADD: Function =

@@ -6,7 +6,7 @@ use super::{InputColumn, mismatch};
 use crate::expression::convert::{parse_exact, parsed};
 use crate::expression::decimal_digits::DecimalDigits;
 use crate::expression::flink::cast::{exact_number, float};
-use crate::expression::flink::json::number_text;
+use crate::expression::flink::json::compact;
 use crate::flink_format::FormatOptions;
 use crate::rows::Scalar;
 use crate::time;
@@ -85,29 +85,4 @@ fn value_of(text: &str, kind: &Type) -> Option<Scalar> {
         kind if kind.integer_bits().is_some() => parse_exact(text, kind),
         kind => parsed(text, kind).ok(),
     }
-}
-
-/// An object or an array after Java has read and written it. Its syntax is valid.
-fn compact(json: &str) -> Option<String> {
-    let (mut out, mut rest) = (String::with_capacity(json.len()), json);
-    while let Some(first) = rest.chars().next() {
-        let length = match first {
-            '"' => {
-                let mut texts = serde_json::Deserializer::from_str(rest).into_iter::<String>();
-                out += &serde_json::Value::from(texts.next()?.ok()?).to_string();
-                texts.byte_offset()
-            }
-            '-' | '0'..='9' => {
-                let length = rest.find(|it: char| !it.is_ascii_digit() && !"+-.eE".contains(it))?;
-                out += &number_text(&rest[..length]);
-                length
-            }
-            _ => {
-                out.extend(Some(first).filter(|it| !it.is_whitespace()));
-                first.len_utf8()
-            }
-        };
-        rest = &rest[length..];
-    }
-    Some(out)
 }

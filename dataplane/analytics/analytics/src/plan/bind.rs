@@ -5,6 +5,7 @@ use sqlparser::ast::{
 };
 use sqlparser::tokenizer::Span;
 
+use super::flink::{add_months, months_of};
 use super::literal::{interval, literal, text_literal, typed_literal, unit_of};
 use super::operation::{
     ArgumentKind, argument, balanced, binary, boolean, both, cast, checked_size, choice,
@@ -294,6 +295,7 @@ impl<'a> Binder<'a> {
         let mut first = code;
         while let Expr::BinaryOp { left, op, right } = first
             && !matches!(op, BinaryOperator::Custom(name) if name == IN_UNIT)
+            && (links.is_empty() || *op != BinaryOperator::Overlaps)
         {
             links.push((op, &**right));
             first = left;
@@ -312,6 +314,16 @@ impl<'a> Binder<'a> {
             let mut value = binder.bind(first)?;
             for run in runs {
                 let (operator, right) = run[0];
+                if let (
+                    BinaryOperator::Plus | BinaryOperator::Minus,
+                    Dialect::Flink,
+                    Some(months),
+                ) = (operator, binder.catalog.dialect, months_of(right))
+                {
+                    let sign = if *operator == BinaryOperator::Plus { 1 } else { -1 };
+                    value = add_months(value, sign * months)?;
+                    continue;
+                }
                 if !is_free(operator) {
                     let other = binder.bind(right)?;
                     value = binder.compared_with(&other, value);
@@ -384,6 +396,10 @@ impl<'a> Binder<'a> {
         let mut branches = Vec::with_capacity(conditions.len());
         for CaseWhen { condition, result } in conditions {
             let condition = match &operand {
+                Some(operand) if let Expr::Tuple(values) = condition => {
+                    let values = values.iter().map(|value| self.bind(value));
+                    in_list(operand.clone(), values.collect::<Result<_, SqlError>>()?)?
+                }
                 Some(operand) => {
                     comparison(&compare::EQUAL, operand.clone(), self.bind(condition)?)?
                 }

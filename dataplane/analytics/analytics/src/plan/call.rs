@@ -8,7 +8,7 @@ use sqlparser::ast::{
 use super::bind::Binder;
 use super::literal::text_literal;
 use super::operation::{
-    ArgumentKind, argument, balanced, checked_size, choice, comparison, convert, either,
+    ArgumentKind, argument, balanced, checked_size, choice, comparison, convert, either, is_null,
     no_common_type,
 };
 use super::warnings::order_of_times;
@@ -481,7 +481,6 @@ fn inlined(function: &UserFunction, values: Vec<Expression>) -> Expression {
     if !function.is_strict || values.is_empty() {
         return result;
     }
-    let is_null = |value| Expression::call(&compare::IS_NULL, vec![value], Type::Boolean);
     let has_null = balanced(values.into_iter().map(is_null).collect(), &either);
     let kind = result.kind.clone();
     let null = Expression::literal(kind.clone(), Scalar::Null);

@@ -5,10 +5,13 @@
 
 mod aggregate;
 mod arithmetic;
+mod calendar;
 mod call;
 mod cast;
 mod function;
 mod join;
+mod json;
+mod operator;
 mod options;
 mod pattern;
 mod select;
@@ -30,6 +33,7 @@ use crate::sql::flink::{Insert, parse_script};
 
 use super::{Application, Catalog, PlannedPump, on_large_stack};
 use crate::relation::{Column, Relation};
+pub(super) use calendar::{add_months, months_of};
 pub(super) use cast::{converted, is_cast_for_column};
 use options::{Settings, TableOptions};
 pub(super) use table::Scan;
@@ -81,6 +85,17 @@ pub enum SinkConnector {
     DeliveryStream(String),
 }
 
+/// The time by which the queries for one table process their rows. The planner takes the first mode that fits.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum TimeMode {
+    /// The event time, for tables that have a watermark.
+    Event,
+    /// The same, and subqueries pass on the time of arrival in a hidden column, which makes their state larger.
+    EventWithArrival,
+    /// The time of arrival, which Flink calls processing time.
+    Arrival,
+}
+
 /// Plans the application with this code. `tables` are the reference tables, and `now` the time of its first start in
 /// milliseconds since 1970.
 ///
@@ -96,7 +111,7 @@ pub fn plan_flink(
 
 fn plan_here(code: &str, tables: Vec<Relation>, now: i64) -> Result<FlinkApplication, SqlError> {
     let script = parse_script(code)?;
-    let mut notes = Vec::new();
+    let mut notes = script.notes.clone();
     let settings = Settings::new(&script, &mut notes)?;
     let targets: BTreeSet<&str> =
         script.inserts.iter().map(|insert| &*insert.target.text).collect();
@@ -106,11 +121,6 @@ fn plan_here(code: &str, tables: Vec<Relation>, now: i64) -> Result<FlinkApplica
     let (mut read, mut written) = (Vec::new(), Vec::new());
     for table in &script.tables {
         let name = &table.name;
-        let mut known = script.tables.iter().filter(|known| known.name.text == name.text);
-        if known.nth(1).is_some_and(|second| std::ptr::eq(second, table)) {
-            let message = format!("the table {} exists", name.text);
-            return Err(SqlError::new(message).at(name.span));
-        }
         if targets.contains(&*name.text) {
             let (sink, relation) =
                 table::sink(table, &TableOptions::new(table, &mut notes)?, &settings)?;
@@ -160,6 +170,23 @@ fn plan_here(code: &str, tables: Vec<Relation>, now: i64) -> Result<FlinkApplica
 impl Catalog {
     /// Plans the queries that write to the same table.
     fn pumps(&self, inserts: &[&Insert], first_own: usize) -> Result<Vec<PlannedPump>, SqlError> {
+        let mut errors = Vec::new();
+        for mode in [TimeMode::Event, TimeMode::EventWithArrival, TimeMode::Arrival] {
+            self.time_mode.set(mode);
+            match self.pumps_in_mode(inserts, first_own) {
+                Err(error) if error.depends_on_time_mode() => errors.push(error),
+                outcome => return outcome,
+            }
+        }
+        // The second mode is the most general one for the event time, which most queries use.
+        Err(errors.swap_remove(1))
+    }
+
+    fn pumps_in_mode(
+        &self,
+        inserts: &[&Insert],
+        first_own: usize,
+    ) -> Result<Vec<PlannedPump>, SqlError> {
         let plan = |has_event_time| {
             self.has_event_time.set(has_event_time);
             let pump = |insert: &&Insert| {

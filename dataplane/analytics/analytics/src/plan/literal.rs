@@ -51,6 +51,10 @@ pub(super) fn text_literal(text: &str) -> Expression {
     Expression::literal(Type::Varchar(length), Scalar::Text(text.to_owned()))
 }
 
+pub(super) fn null() -> Expression {
+    Expression::literal(Type::Null, Scalar::Null)
+}
+
 pub(super) fn long(number: i64) -> Expression {
     Expression::literal(Type::BigInt, Scalar::Long(number))
 }
@@ -91,7 +95,7 @@ pub(super) fn interval(written: &Interval) -> Result<Expression, SqlError> {
     })?;
     let last = written.last_field.as_ref().map_or(Ok(first), unit_of)?;
     if Unit::Month <= first {
-        return Err(SqlError::new("intervals of months and years are not supported")
+        return Err(SqlError::new("an interval of months or years is not supported here")
             .hint("Their lengths differ. Write a number of days"));
     }
     let millis = datetime::parse_interval(text, first, last);

@@ -17,6 +17,7 @@ use crate::types::{DECIMAL_PRECISION, TEXT_LENGTH_MAX, Type, Unit};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ArgumentKind {
     Text,
+    Bytes,
     Whole,
     Double,
     Time,
@@ -31,6 +32,7 @@ pub(super) fn argument(value: Expression, wanted: ArgumentKind) -> Result<Expres
     let kind = &value.kind;
     let (fits, name) = match wanted {
         ArgumentKind::Text => (kind.is_text(), "a text"),
+        ArgumentKind::Bytes => (matches!(kind, Type::Binary(_)), "a binary value"),
         ArgumentKind::Whole => (kind.integer_bits().is_some(), "an integer"),
         ArgumentKind::Double | ArgumentKind::Number => (kind.is_number(), "a number"),
         ArgumentKind::Time => (is_time(kind), "a time"),
@@ -39,6 +41,7 @@ pub(super) fn argument(value: Expression, wanted: ArgumentKind) -> Result<Expres
     };
     let to = match wanted {
         ArgumentKind::Text => Type::Varchar(TEXT_LENGTH_MAX),
+        ArgumentKind::Bytes => Type::Binary(TEXT_LENGTH_MAX),
         ArgumentKind::Whole => Type::BigInt,
         ArgumentKind::Double | ArgumentKind::Number => Type::Double,
         ArgumentKind::Time | ArgumentKind::Millis => Type::Timestamp,
@@ -167,6 +170,10 @@ pub(super) fn boolean(value: Expression, place: &str) -> Result<Expression, SqlE
 
 pub(super) fn not(value: Expression) -> Expression {
     Expression::call(&compare::NOT, vec![value], Type::Boolean)
+}
+
+pub(super) fn is_null(value: Expression) -> Expression {
+    Expression::call(&compare::IS_NULL, vec![value], Type::Boolean)
 }
 
 pub(super) fn negate_if(is_negated: bool, value: Expression) -> Expression {

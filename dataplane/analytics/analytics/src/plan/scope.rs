@@ -68,8 +68,10 @@ impl ScopeMember {
 pub(super) enum ColumnRole {
     #[default]
     Value,
-    /// The event time, or the time of arrival if the table has none.
+    /// The time by which the rows are processed: their event time, or that of their arrival.
     Time,
+    /// The kind of time by which the rows are not processed, in a table that has both.
+    OtherTime,
     WindowStart,
     /// The first time after the window.
     WindowEnd,
@@ -77,6 +79,12 @@ pub(super) enum ColumnRole {
     WindowTime,
     /// Hidden, and false for the windows of a row before its last one.
     IsLastWindow,
+}
+
+impl ColumnRole {
+    pub(super) fn is_of_window(self) -> bool {
+        !matches!(self, ColumnRole::Value | ColumnRole::Time | ColumnRole::OtherTime)
+    }
 }
 
 impl From<Column> for ScopeColumn {

@@ -97,7 +97,7 @@ impl Catalog {
 
     fn select(&self, select: &Select, is_subquery: bool) -> Result<Planned, SqlError> {
         if self.dialect == Dialect::Flink {
-            return self.flink_select(select);
+            return self.flink_select(select, is_subquery);
         }
         let (mut plan, scope, mut width) = self.from(select)?;
         let mut binder = Binder::new(self, &scope, &select.windows);

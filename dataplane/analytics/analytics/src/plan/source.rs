@@ -82,7 +82,8 @@ impl Catalog {
             Source::Relation { name, window, alias } => {
                 let at = self.find(name)?;
                 if let Some(scan) = self.scans.get(at) {
-                    let mut part = single(Some(self.scan(at)), scan.columns.clone());
+                    let (plan, columns) = self.scan(scan, at);
+                    let mut part = single(Some(plan), columns);
                     part.sources[0].alias = Some(name.text.clone());
                     part.sources[0].relation = Some(name.text.clone());
                     rename(&mut part, alias.as_ref())?;

@@ -1,13 +1,17 @@
 //! The syntax of expressions that only this dialect has.
 
+use sqlparser::ast::helpers::attached_token::AttachedToken;
 use sqlparser::ast::{
-    BinaryOperator, Expr, Function, FunctionArg, FunctionArgExpr, FunctionArgumentList,
-    FunctionArguments, Ident, NullTreatment, ObjectName, Value, WindowType,
+    BinaryOperator, CaseWhen, Expr, Ident, NullTreatment, ObjectName, UnaryOperator, Value,
+    WindowType,
 };
 use sqlparser::dialect::{Dialect, Precedence};
 use sqlparser::keywords::Keyword;
 use sqlparser::parser::{Parser, ParserError};
 use sqlparser::tokenizer::Token;
+
+use super::json::parse_json_call;
+use super::syntax::{function, is_word, take_words};
 
 /// The operator of `STEP(left BY right)`.
 pub(crate) const STEP: &str = "STEP";
@@ -17,6 +21,9 @@ pub(crate) const FROM_LAST: &str = "FROM LAST";
 pub(crate) const SUBSTRING_SIMILAR: &str = "SUBSTRING SIMILAR";
 /// The operator of `(a - b) SECOND` and `(a - b) MINUTE TO SECOND`. Its right side has the units.
 pub(crate) const IN_UNIT: &str = "IN UNIT";
+
+/// The operator of `value BETWEEN SYMMETRIC one AND other`. Its right side has both limits.
+pub(crate) const BETWEEN_SYMMETRIC: &str = "BETWEEN SYMMETRIC";
 
 /// The precedence of a unit after parentheses: higher than that of all operators.
 const UNIT_PRECEDENCE: u8 = 100;
@@ -127,6 +134,53 @@ impl Dialect for FlinkDialect {
     fn supports_filter_during_aggregation(&self) -> bool {
         true
     }
+
+    fn parse_prefix(&self, parser: &mut Parser<'_>) -> Option<Result<Expr, ParserError>> {
+        if take_words(parser, &["CASE"]) {
+            Some(parse_case(parser))
+        } else {
+            parse_json_call(parser)
+        }
+    }
+
+    fn parse_infix(
+        &self,
+        parser: &mut Parser<'_>,
+        left: &Expr,
+        precedence: u8,
+    ) -> Option<Result<Expr, ParserError>> {
+        let is_negated = take_words(parser, &["NOT", "BETWEEN", "SYMMETRIC"]);
+        (is_negated || take_words(parser, &["BETWEEN", "SYMMETRIC"])).then(|| {
+            let one = parser.parse_subexpr(precedence)?;
+            parser.expect_keyword(Keyword::AND)?;
+            let limits = Expr::Tuple(vec![one, parser.parse_subexpr(precedence)?]);
+            let expr = Box::new(operation(left.clone(), BETWEEN_SYMMETRIC, limits));
+            Ok(if is_negated {
+                Expr::UnaryOp { op: UnaryOperator::Not, expr }
+            } else {
+                Expr::Nested(expr)
+            })
+        })
+    }
+}
+
+/// Reads the rest of `CASE`. Several values after `WHEN` become a tuple.
+fn parse_case(parser: &mut Parser<'_>) -> Result<Expr, ParserError> {
+    let case_token = AttachedToken(parser.get_current_token().clone());
+    let has_operand = !parser.peek_keyword(Keyword::WHEN);
+    let operand = has_operand.then(|| parser.parse_expr()).transpose()?.map(Box::new);
+    parser.expect_keyword(Keyword::WHEN)?;
+    let mut conditions = Vec::new();
+    while conditions.is_empty() || parser.parse_keyword(Keyword::WHEN) {
+        let mut values = parser.parse_comma_separated(Parser::parse_expr)?;
+        let condition = if values.len() == 1 { values.remove(0) } else { Expr::Tuple(values) };
+        parser.expect_keyword(Keyword::THEN)?;
+        conditions.push(CaseWhen { condition, result: parser.parse_expr()? });
+    }
+    let has_else = parser.parse_keyword(Keyword::ELSE);
+    let else_result = has_else.then(|| parser.parse_expr()).transpose()?.map(Box::new);
+    let end_token = AttachedToken(parser.expect_keyword(Keyword::END)?);
+    Ok(Expr::Case { case_token, end_token, operand, conditions, else_result })
 }
 
 fn parse_step(parser: &mut Parser<'_>) -> Result<Expr, ParserError> {
@@ -183,35 +237,6 @@ fn parse_nth_value(parser: &mut Parser<'_>) -> Result<Expr, ParserError> {
         true => Some(WindowType::NamedWindow(parser.parse_identifier()?)),
     };
     Ok(Expr::Function(function(name, arguments, null_treatment, over)))
-}
-
-fn function(
-    name: ObjectName,
-    arguments: Vec<Expr>,
-    null_treatment: Option<NullTreatment>,
-    over: Option<WindowType>,
-) -> Function {
-    let arguments = arguments.into_iter().map(FunctionArgExpr::Expr).map(FunctionArg::Unnamed);
-    Function {
-        name,
-        uses_odbc_syntax: false,
-        parameters: FunctionArguments::None,
-        args: FunctionArguments::List(FunctionArgumentList {
-            duplicate_treatment: None,
-            args: arguments.collect(),
-            clauses: Vec::new(),
-        }),
-        within_group: Vec::new(),
-        filter: None,
-        null_treatment,
-        over,
-    }
-}
-
-/// True for a word without quotes, in any case.
-pub(super) fn is_word(token: &Token, wanted: &str) -> bool {
-    matches!(token, Token::Word(word)
-        if word.quote_style.is_none() && word.value.eq_ignore_ascii_case(wanted))
 }
 
 fn operation(left: Expr, name: &str, right: Expr) -> Expr {

@@ -1,17 +1,28 @@
-//! The statements of Flink SQL: `CREATE TABLE`, `CREATE VIEW` and `INSERT INTO`.
+//! The statements of Flink SQL. A script becomes the tables that exist at its end, and its inserts.
 
+mod names;
 mod pattern;
 mod source;
+mod table;
+#[cfg(test)]
+mod tests;
 
-use sqlparser::ast::{DataType, Expr};
-use sqlparser::tokenizer::{Span, Token};
+use sqlparser::tokenizer::Token;
 
+pub(super) use names::TableNames;
 pub(crate) use pattern::{AfterMatch, MatchRecognize, Quantifier};
 pub(crate) use source::WindowedSource;
+pub(crate) use table::{ColumnContent, Table, TableOption, Watermark};
 
 use super::parser::Code;
 use super::{Dialect, Name, Query, View};
-use crate::error::SqlError;
+use crate::error::{NEEDS_FLINK, SqlError};
+
+/// Statements that only show something, or that load connectors.
+const WITHOUT_EFFECT: [&[&str]; 6] =
+    [&["SHOW"], &["DESCRIBE"], &["DESC"], &["EXPLAIN"], &["ADD", "JAR"], &["REMOVE", "JAR"]];
+/// Catalogs whose tables have connectors. Other catalogs store the rows of their tables themselves.
+const CATALOG_TYPES: [&str; 2] = ["generic_in_memory", "hive"];
 
 /// The statements of an application.
 #[derive(Debug, Default)]
@@ -20,48 +31,8 @@ pub(crate) struct Script {
     pub(crate) inserts: Vec<Insert>,
     /// `SET 'key' = 'value'`
     pub(crate) settings: Vec<TableOption>,
-}
-
-#[derive(Debug)]
-pub(crate) struct Table {
-    pub(crate) name: Name,
-    pub(crate) columns: Vec<TableColumn>,
-    pub(crate) watermark: Option<Watermark>,
-    /// The columns after `PARTITIONED BY`.
-    pub(crate) partition: Vec<Name>,
-    /// The options after `WITH`.
-    pub(crate) options: Vec<TableOption>,
-}
-
-#[derive(Debug)]
-pub(crate) struct TableColumn {
-    /// The members of a `ROW` are columns of their own, which are called `row.member`.
-    pub(crate) name: Name,
-    pub(crate) content: ColumnContent,
-}
-
-#[derive(Debug)]
-pub(crate) enum ColumnContent {
-    /// A value of the records, which these names lead to.
-    Record { path: Vec<String>, kind: DataType, is_required: bool },
-    /// `METADATA FROM 'key'`
-    Metadata { key: String, kind: DataType },
-    /// `AS expression`
-    Computed(Box<Expr>),
-}
-
-/// `WATERMARK FOR column AS value`
-#[derive(Debug)]
-pub(crate) struct Watermark {
-    pub(crate) column: Name,
-    pub(crate) value: Box<Expr>,
-}
-
-#[derive(Debug)]
-pub(crate) struct TableOption {
-    pub(crate) key: String,
-    pub(crate) value: String,
-    pub(crate) span: Span,
+    /// Messages about statements that have no effect, or another one than in Flink.
+    pub(crate) notes: Vec<String>,
 }
 
 #[derive(Debug)]
@@ -71,14 +42,23 @@ pub(crate) struct Insert {
     pub(crate) query: Query,
 }
 
+struct ScriptParser {
+    code: Code,
+    script: Script,
+    /// Pairs of a view and a name in its query.
+    dependencies: Vec<(String, String)>,
+}
+
 /// Parses the statements of an application in Flink SQL.
 pub(crate) fn parse_script(text: &str) -> Result<Script, SqlError> {
-    let mut code = Code::new(text, Dialect::Flink)?;
-    let mut script = Script::default();
+    let code = Code::new(text, Dialect::Flink)?;
+    let mut parser = ScriptParser { code, script: Script::default(), dependencies: Vec::new() };
     loop {
+        let code = &mut parser.code;
         while code.take(&Token::SemiColon) {}
         if code.parser.peek_token_ref().token == Token::EOF {
-            return Ok(script);
+            parser.apply_hints()?;
+            return Ok(parser.script);
         }
         // The statements of a set run together anyway.
         if code.take_words(&["EXECUTE", "STATEMENT", "SET"]) {
@@ -89,189 +69,308 @@ pub(crate) fn parse_script(text: &str) -> Result<Script, SqlError> {
             continue;
         }
         code.take_word("EXECUTE");
-        statement(&mut code, &mut script)?;
-        if code.parser.peek_token_ref().token != Token::EOF {
-            let is_limit = code.peek_word("LIMIT") || code.peek_word("FETCH");
-            code.expect(&Token::SemiColon).map_err(|error| match is_limit {
-                true => error.hint("A stream has no end, so the number of rows cannot be limited"),
-                false => error,
-            })?;
-        }
+        parser.statement()?;
+        parser.code.end_statement()?;
     }
 }
 
-fn statement(code: &mut Code, script: &mut Script) -> Result<(), SqlError> {
-    let span = code.span();
-    if code.take_word("SET") {
-        let (key, value) = option(code)?;
-        script.settings.push(TableOption { key, value, span });
-        return Ok(());
+impl ScriptParser {
+    fn statement(&mut self) -> Result<(), SqlError> {
+        let code = &mut self.code;
+        let line = code.span().start.line;
+        if let Some(words) = WITHOUT_EFFECT.iter().find(|words| code.take_words(words)) {
+            self.script
+                .notes
+                .push(format!("line {line}: {} has no effect in Leat", words.join(" ")));
+            return self.skip_statement();
+        }
+        type Parse = fn(&mut ScriptParser) -> Result<(), SqlError>;
+        let statements: [(&[&str], Parse); 7] = [
+            (&["CREATE"], ScriptParser::create),
+            (&["DROP"], ScriptParser::drop),
+            (&["ALTER", "TABLE"], ScriptParser::alter_table),
+            (&["INSERT"], ScriptParser::insert),
+            (&["SET"], ScriptParser::set),
+            (&["RESET"], ScriptParser::reset),
+            (&["USE"], ScriptParser::use_namespace),
+        ];
+        if let Some((_, parse)) = statements.iter().find(|(words, _)| code.take_words(words)) {
+            return parse(self);
+        }
+        let error = code.expected("CREATE TABLE, CREATE VIEW, INSERT INTO or SET");
+        Err(match code.peek_word("SELECT") || code.peek_word("WITH") {
+            true => error.hint("The rows of a query go to a table: INSERT INTO table SELECT …"),
+            false => error.hint(NEEDS_FLINK),
+        })
     }
-    if code.take_words(&["INSERT", "INTO"]) {
-        let target = code.name("the name of a table")?;
+
+    /// Skips to the next semicolon, but not over a statement that lacks one before it.
+    fn skip_statement(&mut self) -> Result<(), SqlError> {
+        let code = &mut self.code;
+        let line = code.parser.get_current_token().span.start.line;
+        let is_explain = super::syntax::is_word(&code.parser.get_current_token().token, "EXPLAIN");
+        while !code.is_at_end_of_statement() {
+            let is_next_statement = line < code.span().start.line
+                && ["CREATE", "DROP", "INSERT", "SET"].iter().any(|word| code.peek_word(word));
+            if is_next_statement && !is_explain {
+                return Err(code.expected(";"));
+            }
+            code.parser.next_token();
+        }
+        Ok(())
+    }
+
+    fn set(&mut self) -> Result<(), SqlError> {
+        if self.code.is_at_end_of_statement() {
+            return Ok(());
+        }
+        let span = self.code.span();
+        let key = self.setting_text()?;
+        self.code.expect(&Token::Eq)?;
+        let value = self.setting_text()?;
+        self.script.settings.push(TableOption { key, value, span });
+        Ok(())
+    }
+
+    /// Reads a key or a value. Older scripts have no quotes around them.
+    fn setting_text(&mut self) -> Result<String, SqlError> {
+        let code = &mut self.code;
+        if let Token::SingleQuotedString(_) = code.parser.peek_token_ref().token {
+            return Ok(code.parser.parse_literal_string()?);
+        }
+        let (line, mut text) = (code.span().start.line, String::new());
+        while !code.is_at_end_of_statement()
+            && code.span().start.line == line
+            && code.parser.peek_token_ref().token != Token::Eq
+        {
+            text += &code.parser.next_token().to_string();
+        }
+        if text.is_empty() { Err(code.expected("a text in single quotes")) } else { Ok(text) }
+    }
+
+    fn reset(&mut self) -> Result<(), SqlError> {
+        let line = self.code.parser.get_current_token().span.start.line;
+        let has_key = !self.code.is_at_end_of_statement();
+        let key = has_key.then(|| self.setting_text()).transpose()?;
+        match self.script.inserts.is_empty() {
+            true => self.script.settings.retain(|it| key.as_ref().is_some_and(|key| it.key != *key)),
+            false => self.script.notes.push(format!(
+                "line {line}: RESET after INSERT has no effect, because settings apply to all inserts"
+            )),
+        }
+        Ok(())
+    }
+
+    fn use_namespace(&mut self) -> Result<(), SqlError> {
+        let code = &mut self.code;
+        if code.peek_word("MODULES") {
+            return Err(SqlError::new("modules are not supported")
+                .at(code.span())
+                .hint(NEEDS_FLINK));
+        }
+        let is_catalog = code.take_word("CATALOG");
+        let name = code.name("the name of a catalog or a database")?.text;
+        if is_catalog {
+            code.table_names.database = TableNames::DEFAULT_DATABASE.to_owned();
+        } else if code.take(&Token::Period) {
+            code.table_names.database = code.name("the name of a database")?.text;
+        } else {
+            code.table_names.database = name;
+            return Ok(());
+        }
+        code.table_names.catalog = name;
+        Ok(())
+    }
+
+    fn insert(&mut self) -> Result<(), SqlError> {
+        let code = &mut self.code;
+        code.expect_word("INTO").map_err(|error| match code.peek_word("OVERWRITE") {
+            true => error.hint("The records of a stream cannot be overwritten"),
+            false => error,
+        })?;
+        let target = code.table_name("the name of a table")?;
+        code.record_use(&target)?;
         let is_list = code.parser.peek_token_ref().token == Token::LParen
             && !["SELECT", "WITH"].iter().any(|word| code.peek_word_after_parenthesis(word));
         let columns = is_list.then(|| code.names("a column")).transpose()?;
+        code.refuse_values()?;
         let query = code.query()?;
-        script.inserts.push(Insert { target, columns, query });
-        return Ok(());
+        self.script.inserts.push(Insert { target, columns, query });
+        Ok(())
     }
-    if code.take_word("CREATE") {
-        code.take_words(&["OR", "REPLACE"]);
+
+    fn create(&mut self) -> Result<(), SqlError> {
+        let code = &mut self.code;
+        let replaces = code.take_words(&["OR", "REPLACE"]);
         code.take_word("TEMPORARY");
-        if code.take_word("TABLE") {
-            code.take_words(&["IF", "NOT", "EXISTS"]);
-            script.tables.push(table(code)?);
+        let kinds = ["TABLE", "VIEW", "DATABASE", "CATALOG"];
+        let Some(kind) = kinds.into_iter().find(|kind| code.take_word(kind)) else {
+            return Err(match code.peek_word("FUNCTION") || code.peek_word("SYSTEM") {
+                true => SqlError::new("CREATE FUNCTION is not supported").at(code.span()),
+                false => code.expected("TABLE or VIEW"),
+            }
+            .hint(NEEDS_FLINK));
+        };
+        let keeps_existing = code.take_words(&["IF", "NOT", "EXISTS"]);
+        match kind {
+            "TABLE" => self.create_table(replaces, keeps_existing),
+            "VIEW" => self.create_view(keeps_existing),
+            _ => self.create_namespace(kind == "CATALOG"),
+        }
+    }
+
+    fn create_table(&mut self, replaces: bool, keeps_existing: bool) -> Result<(), SqlError> {
+        let name = self.code.table_name("the name of the table")?;
+        let table = table::create(&mut self.code, name, &self.script.tables)?;
+        if let Some(at) = self.position_of_table(&table.name) {
+            if keeps_existing {
+                return Ok(());
+            }
+            if !replaces {
+                let message = format!("the table {} exists", table.name.text);
+                return Err(SqlError::new(message).at(table.name.span));
+            }
+            self.check_no_insert_uses(&table.name)?;
+            self.script.tables.remove(at);
+        }
+        self.script.tables.push(table);
+        Ok(())
+    }
+
+    fn create_view(&mut self, keeps_existing: bool) -> Result<(), SqlError> {
+        let code = &mut self.code;
+        let name = code.table_name("the name of the view")?.text;
+        let has_columns = code.parser.peek_token_ref().token == Token::LParen;
+        let columns = has_columns.then(|| code.names("a column")).transpose()?;
+        code.skip_comment()?;
+        code.expect_word("AS")?;
+        let first_use = code.table_names.uses.len();
+        let query = code.query()?;
+        if !keeps_existing || code.views.iter().all(|view| view.name != name) {
+            let uses = &code.table_names.uses[first_use..];
+            self.dependencies
+                .extend(uses.iter().map(|(used, _)| (name.clone(), used.text.clone())));
+            code.views.push(View { name, columns, query });
+        }
+        Ok(())
+    }
+
+    /// Catalogs and databases need no declaration.
+    fn create_namespace(&mut self, is_catalog: bool) -> Result<(), SqlError> {
+        let code = &mut self.code;
+        code.name("a name")?;
+        if code.take(&Token::Period) {
+            code.name("a name")?;
+        }
+        code.skip_comment()?;
+        let options = code.take_word("WITH").then(|| code.options()).transpose()?;
+        match options.iter().flatten().find(|option| is_catalog && option.key == "type") {
+            Some(TableOption { value, span, .. }) if !CATALOG_TYPES.contains(&&**value) => {
+                Err(SqlError::new(format!("a catalog of the type {value} is not supported"))
+                    .at(*span)
+                    .hint(NEEDS_FLINK))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// A name that the script has not declared is no error, because it can be from an earlier run with a permanent catalog.
+    fn drop(&mut self) -> Result<(), SqlError> {
+        let code = &mut self.code;
+        code.take_word("TEMPORARY");
+        code.take_word("SYSTEM");
+        let kinds = ["TABLE", "VIEW", "FUNCTION", "DATABASE", "CATALOG"];
+        let kind = kinds.into_iter().find(|kind| code.take_word(kind));
+        let kind = kind.ok_or_else(|| code.expected("TABLE or VIEW"))?;
+        if !["TABLE", "VIEW"].contains(&kind) {
+            return self.skip_statement();
+        }
+        code.take_words(&["IF", "EXISTS"]);
+        let name = code.table_name("the name of a table or a view")?;
+        if kind == "VIEW" {
+            return self.drop_view(&name);
+        }
+        if let Some(at) = self.position_of_table(&name) {
+            self.check_no_insert_uses(&name)?;
+            self.script.tables.remove(at);
+        }
+        Ok(())
+    }
+
+    fn drop_view(&mut self, name: &Name) -> Result<(), SqlError> {
+        let views = &mut self.code.views;
+        if views.iter().all(|view| view.name != name.text) {
             return Ok(());
         }
-        if code.take_word("VIEW") {
-            code.take_words(&["IF", "NOT", "EXISTS"]);
-            return view(code);
-        }
-        return Err(code
-            .expected("TABLE or VIEW")
-            .hint("Functions and catalogs need Apache Flink: set spec.runtime to Flink"));
-    }
-    let error = code.expected("CREATE TABLE, CREATE VIEW, INSERT INTO or SET").at(span);
-    Err(match code.peek_word("SELECT") || code.peek_word("WITH") {
-        true => error.hint("The rows of a query go to a table: INSERT INTO table SELECT …"),
-        false => error,
-    })
-}
-
-fn view(code: &mut Code) -> Result<(), SqlError> {
-    let name = code.name("the name of the view")?.text;
-    let has_columns = code.parser.peek_token_ref().token == Token::LParen;
-    let columns = has_columns.then(|| code.names("a column")).transpose()?;
-    comment(code)?;
-    code.expect_word("AS")?;
-    let query = code.query()?;
-    code.views.push(View { name, columns, query });
-    Ok(())
-}
-
-fn table(code: &mut Code) -> Result<Table, SqlError> {
-    let name = code.name("the name of the table")?;
-    code.expect(&Token::LParen)?;
-    let (columns, partition, options) = (Vec::new(), Vec::new(), Vec::new());
-    let mut table = Table { name, columns, watermark: None, partition, options };
-    loop {
-        element(code, &mut table)?;
-        if !code.take(&Token::Comma) {
-            break;
+        views.retain(|view| view.name != name.text);
+        self.dependencies.retain(|(view, _)| *view != name.text);
+        // Another view has a copy of the query, and would not see a new view of this name.
+        match self.dependencies.iter().find(|(_, used)| *used == name.text) {
+            Some((view, _)) => Err(SqlError::new(format!("the view {view} reads {}", name.text))
+                .at(name.span)
+                .hint(format!("Drop {view} first"))),
+            None => Ok(()),
         }
     }
-    code.expect(&Token::RParen)?;
-    comment(code)?;
-    if code.take_words(&["PARTITIONED", "BY"]) {
-        table.partition = code.names("a column")?;
-    }
-    if code.take_word("WITH") {
-        code.expect(&Token::LParen)?;
-        table.options = code.list(|code| {
-            let span = code.span();
-            let (key, value) = option(code)?;
-            Ok(TableOption { key, value, span })
-        })?;
-        code.expect(&Token::RParen)?;
-    }
-    Ok(table)
-}
 
-/// Reads a column, the watermark or a key of a table.
-fn element(code: &mut Code, table: &mut Table) -> Result<(), SqlError> {
-    if code.take_words(&["WATERMARK", "FOR"]) {
-        let column = code.name("a column")?;
-        code.expect_word("AS")?;
-        let value = Box::new(code.expression()?);
-        if table.watermark.is_some() {
-            return Err(SqlError::new("a table can have only one watermark").at(column.span));
-        }
-        table.watermark = Some(Watermark { column, value });
-        return Ok(());
-    }
-    // Keys only help Flink to plan.
-    if code.take_word("CONSTRAINT") {
-        code.name("a name")?;
-    }
-    if code.take_words(&["PRIMARY", "KEY"]) {
-        code.names("a column")?;
-        code.take_words(&["NOT", "ENFORCED"]);
-        return Ok(());
-    }
-    let name = code.name("the name of a column")?;
-    if code.take_word("AS") {
-        let content = ColumnContent::Computed(Box::new(code.expression()?));
-        table.columns.push(TableColumn { name, content });
-        return comment(code);
-    }
-    let path = vec![name.text.clone()];
-    column(code, name, path, table)
-}
-
-/// Reads the type of a column, and what follows it.
-fn column(
-    code: &mut Code,
-    name: Name,
-    path: Vec<String>,
-    table: &mut Table,
-) -> Result<(), SqlError> {
-    if code.take_word("ROW") {
-        let end = match code.take(&Token::Lt) {
-            true => Token::Gt,
-            false => {
-                code.expect(&Token::LParen)?;
-                Token::RParen
+    fn alter_table(&mut self) -> Result<(), SqlError> {
+        let is_optional = self.code.take_words(&["IF", "EXISTS"]);
+        let name = self.code.table_name("the name of a table")?;
+        match self.position_of_table(&name) {
+            Some(at) => {
+                self.check_no_insert_uses(&name)?;
+                table::alter(&mut self.code, &mut self.script.tables[at])
             }
-        };
-        loop {
-            let member = code.name("the name of a member")?;
-            let path = [path.as_slice(), std::slice::from_ref(&member.text)].concat();
-            let name = Name { text: path.join("."), span: member.span };
-            code.nested(|code| column(code, name, path, table))?;
-            if !code.take(&Token::Comma) {
-                break;
-            }
+            None if is_optional => self.skip_statement(),
+            None => Err(table::missing(&name)),
         }
-        code.expect(&end)?;
-        code.take_words(&["NOT", "NULL"]);
-        return comment(code);
     }
-    if let Some(kind) = ["ARRAY", "MAP", "MULTISET"].iter().find(|kind| code.peek_word(kind)) {
-        return Err(SqlError::new(format!("columns of the type {kind} are not supported"))
-            .at(code.span())
-            .hint("Declare the column as STRING, which gets the JSON text, and read it with JSON_VALUE"));
-    }
-    let kind = code.parser.parse_data_type()?;
-    let is_required = code.take_words(&["NOT", "NULL"]);
-    code.take_word("NULL");
-    let content = if code.take_word("METADATA") {
-        let key = match code.take_word("FROM") {
-            true => code.parser.parse_literal_string()?,
-            false => name.text.clone(),
-        };
-        code.take_word("VIRTUAL");
-        ColumnContent::Metadata { key, kind }
-    } else {
-        ColumnContent::Record { path, kind, is_required }
-    };
-    table.columns.push(TableColumn { name, content });
-    if code.take_words(&["PRIMARY", "KEY"]) {
-        code.take_words(&["NOT", "ENFORCED"]);
-    }
-    comment(code)
-}
 
-fn comment(code: &mut Code) -> Result<(), SqlError> {
-    if code.take_word("COMMENT") {
-        code.parser.parse_literal_string()?;
+    fn position_of_table(&self, name: &Name) -> Option<usize> {
+        self.script.tables.iter().position(|table| table.name.text == name.text)
     }
-    Ok(())
-}
 
-/// Reads `'key' = 'value'`.
-fn option(code: &mut Code) -> Result<(String, String), SqlError> {
-    let key = code.parser.parse_literal_string()?;
-    code.expect(&Token::Eq)?;
-    Ok((key, code.parser.parse_literal_string()?))
+    /// An insert is planned with the definitions at the end of the script.
+    fn check_no_insert_uses(&self, table: &Name) -> Result<(), SqlError> {
+        let user = self.script.inserts.iter().find(|insert| {
+            let mut names = vec![insert.target.text.as_str()];
+            insert.query.tables(&mut names);
+            names.contains(&table.text.as_str())
+        });
+        user.map_or(Ok(()), |insert| {
+            let line = insert.target.span.start.line;
+            Err(SqlError::new(format!("the INSERT in line {line} uses the table {}", table.text))
+                .at(table.span)
+                .hint("Inserts run continuously. Remove this statement, or declare another table"))
+        })
+    }
+
+    /// Gives each table the options of its hints. All queries share one reader or writer for a table.
+    fn apply_hints(&mut self) -> Result<(), SqlError> {
+        let uses = &self.code.table_names.uses;
+        for table in &mut self.script.tables {
+            let name = table.name.text.clone();
+            let hints = || uses.iter().filter(|(used, _)| used.text == name).map(|(_, it)| it);
+            let mut options: Vec<TableOption> = Vec::new();
+            for option in hints().flatten() {
+                match options.iter().find(|known| known.key == option.key) {
+                    None => options.push(option.clone()),
+                    Some(known) if known.value == option.value => {}
+                    Some(_) => {
+                        let message = format!("the hints for {name} differ in {}", option.key);
+                        return Err(SqlError::new(message)
+                            .at(option.span)
+                            .hint("Declare a table for each value"));
+                    }
+                }
+            }
+            if hints().any(|hint| hint.len() < options.len()) {
+                self.script
+                    .notes
+                    .push(format!("a hint for the table {name} applies to all its queries"));
+            }
+            table.set_options(options);
+        }
+        Ok(())
+    }
 }

@@ -4,8 +4,10 @@ use sqlparser::ast::Expr;
 use sqlparser::parser::Parser;
 use sqlparser::tokenizer::{Location, Span, Token, Tokenizer};
 
-use super::dialect::{FlinkDialect, KinesisDialect, is_word};
+use super::dialect::{FlinkDialect, KinesisDialect};
+use super::flink::TableNames;
 use super::reserved::{is_hidden_column, is_reserved};
+use super::syntax::{is_word, take_words};
 use super::tokens::{rewrite, rewrite_flink, with_free_names};
 use super::{Alias, Dialect, Name, View};
 use crate::error::SqlError;
@@ -59,6 +61,7 @@ pub(super) struct Code {
     pub(super) dialect: Dialect,
     /// The views of Flink SQL so far. Queries have a copy of those that they name.
     pub(super) views: Vec<View>,
+    pub(super) table_names: TableNames,
     depth: usize,
 }
 
@@ -78,13 +81,14 @@ impl Code {
         let tokens = Tokenizer::new(library, &text).tokenize_with_location();
         let tokens =
             tokens.map_err(|error| SqlError::from(sqlparser::parser::ParserError::from(error)))?;
+        let table_names = TableNames::new(&tokens);
         let tokens = match dialect {
             Dialect::Flink => rewrite(rewrite_flink(tokens)?, &text)?,
             Dialect::Kinesis => rewrite(tokens, &text)?,
             Dialect::Interactive => with_free_names(rewrite(tokens, &text)?),
         };
         let parser = Parser::new(library).with_tokens_with_locations(tokens);
-        Ok(Code { parser, dialect, views: Vec::new(), depth: 0 })
+        Ok(Code { parser, dialect, views: Vec::new(), table_names, depth: 0 })
     }
 
     pub(super) fn expression(&mut self) -> Result<Expr, SqlError> {
@@ -111,13 +115,7 @@ impl Code {
 
     /// Consumes the words if they are next.
     pub(super) fn take_words(&mut self, words: &[&str]) -> bool {
-        let is_next =
-            |(at, word): (usize, &&str)| is_word(&self.parser.peek_nth_token_ref(at).token, word);
-        let are_next = words.iter().enumerate().all(is_next);
-        if are_next {
-            words.iter().for_each(|_| drop(self.parser.next_token()));
-        }
-        are_next
+        take_words(&mut self.parser, words)
     }
 
     /// Consumes a word that can stand before the first column, unless it is that column.
@@ -141,6 +139,22 @@ impl Code {
 
     pub(super) fn expect(&mut self, token: &Token) -> Result<(), SqlError> {
         if self.take(token) { Ok(()) } else { Err(self.expected(&token.to_string())) }
+    }
+
+    pub(super) fn is_at_end_of_statement(&self) -> bool {
+        matches!(self.parser.peek_token_ref().token, Token::SemiColon | Token::EOF)
+    }
+
+    /// Checks that a statement has no further tokens.
+    pub(super) fn end_statement(&self) -> Result<(), SqlError> {
+        if self.is_at_end_of_statement() {
+            return Ok(());
+        }
+        let error = self.expected(";");
+        Err(match self.peek_word("LIMIT") || self.peek_word("FETCH") {
+            true => error.hint("A stream has no end, so the number of rows cannot be limited"),
+            false => error,
+        })
     }
 
     /// The error for a token that is not the expected one.

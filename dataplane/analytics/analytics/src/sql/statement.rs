@@ -3,9 +3,9 @@
 use sqlparser::ast::DataType;
 use sqlparser::tokenizer::Token;
 
-use super::dialect::is_word;
 use super::parser::Code;
 use super::query::ends_with_word;
+use super::syntax::is_word;
 use super::{ColumnDefinition, Dialect, SingleQuery, Statement};
 use crate::error::SqlError;
 
@@ -29,13 +29,7 @@ pub(crate) fn parse(text: &str) -> Result<Vec<Statement>, SqlError> {
             return Ok(statements);
         }
         statements.push(statement(&mut code)?);
-        if code.parser.peek_token_ref().token != Token::EOF {
-            let is_limit = code.peek_word("LIMIT") || code.peek_word("FETCH");
-            code.expect(&Token::SemiColon).map_err(|error| match is_limit {
-                true => error.hint("A stream has no end, so the number of rows cannot be limited"),
-                false => error,
-            })?;
-        }
+        code.end_statement()?;
     }
 }
 

@@ -3,7 +3,7 @@
 use sqlparser::keywords::Keyword;
 use sqlparser::tokenizer::{Location, Token, TokenWithSpan};
 
-use super::dialect::is_word;
+use super::syntax::is_word;
 use crate::error::SqlError;
 
 pub(super) fn rewrite(
@@ -73,7 +73,7 @@ pub(super) fn with_free_names(mut tokens: Vec<TokenWithSpan>) -> Vec<TokenWithSp
 
 /// The same for Flink SQL: `INTERVAL '10' MINUTES`, and `TIMESTAMP(3) WITH LOCAL TIME ZONE`, which is `TIMESTAMP_LTZ(3)`.
 pub(super) fn rewrite_flink(tokens: Vec<TokenWithSpan>) -> Result<Vec<TokenWithSpan>, SqlError> {
-    const UNITS: [&str; 4] = ["DAYS", "HOURS", "MINUTES", "SECONDS"];
+    const UNITS: [&str; 6] = ["YEARS", "MONTHS", "DAYS", "HOURS", "MINUTES", "SECONDS"];
     let tokens: Vec<TokenWithSpan> =
         tokens.into_iter().filter(|token| !matches!(token.token, Token::Whitespace(_))).collect();
     let mut out: Vec<TokenWithSpan> = Vec::with_capacity(tokens.len());
@@ -92,6 +92,13 @@ pub(super) fn rewrite_flink(tokens: Vec<TokenWithSpan>) -> Result<Vec<TokenWithS
             }
             continue;
         }
+        // A paragraph of a Zeppelin notebook begins with a line such as `%flink.ssql(type=update)`.
+        if token.token == Token::Mod && is_next(0, "flink") && is_next(2, "ssql") {
+            let line = token.span.start.line;
+            rest = &after[after.iter().take_while(|it| it.span.start.line == line).count()..];
+            out.push(TokenWithSpan::new(Token::SemiColon, token.span));
+            continue;
+        }
         let before = out.last().map(|last| &last.token);
         let unit = UNITS.iter().find(|unit| is_word(&token.token, unit));
         match (&token.token, unit, before) {
@@ -106,6 +113,8 @@ pub(super) fn rewrite_flink(tokens: Vec<TokenWithSpan>) -> Result<Vec<TokenWithS
             {
                 out.push(TokenWithSpan::new(Token::make_word("CEIL", None), token.span));
             }
+            (word, _, Some(before))
+                if is_word(word, "ASYMMETRIC") && is_word(before, "BETWEEN") => {}
             // The end of ROW<a ROW<b INT>>
             (Token::ShiftRight, ..) => {
                 out.extend([0; 2].map(|_| TokenWithSpan::new(Token::Gt, token.span)));

@@ -98,8 +98,15 @@ fn check_names(file: &str, sources: &[&str], left_out: &[&str]) {
 #[test]
 fn the_pages_name_every_function() {
     check_names(KINESIS_PAGE, &["call", "log_parse", "table_function"], &["SAME"]);
-    let sources = ["flink/call", "flink/function", "flink/pattern", "flink/time"];
+    let sources = [
+        "flink/calendar",
+        "flink/call",
+        "flink/function",
+        "flink/json",
+        "flink/pattern",
+        "flink/time",
+    ];
     let refused = ["DENSE_RANK", "LEAD", "NTILE", "PREV", "RANK"];
-    let no_functions = ["APPROXIMATE_ARRIVAL_TIME", "ROWTIME", "START"];
+    let no_functions = ["APPROXIMATE_ARRIVAL_TIME", "ROWTIME", "SQL_TSI_", "START"];
     check_names(FLINK_PAGE, &sources, &[&refused[..], &no_functions].concat());
 }

@@ -70,7 +70,7 @@ fn from_text(text: &str, to: &Type) -> Option<Scalar> {
 }
 
 /// Java allows a letter for the type after a number: `1.5f`.
-fn without_suffix(text: &str) -> &str {
+pub(super) fn without_suffix(text: &str) -> &str {
     text.trim().strip_suffix(['d', 'D', 'f', 'F']).unwrap_or(text.trim())
 }
 

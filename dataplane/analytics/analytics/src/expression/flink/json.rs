@@ -1,107 +1,71 @@
-//! `JSON_VALUE`
+//! Functions that read and write JSON texts. The planner adds their clauses, such as `ON EMPTY`.
 
-use std::collections::BTreeMap;
-
-use serde_json::value::RawValue;
-
+use super::json_path::{JsonPath, first_value, is_scalar};
+use super::strict_functions;
 use crate::expression::decimal_digits::DecimalDigits;
-use crate::expression::{Fault, Function, quoted};
+use crate::expression::{Fault, quoted};
 
-/// `JSON_VALUE(text, path)`: NULL for objects, arrays and texts that are not JSON.
-pub(crate) static JSON_VALUE: Function = Function {
-    name: "JSON_VALUE",
-    run: |arguments| {
-        let (texts, paths) = (arguments.texts(0), arguments.texts(1));
-        arguments.collect_texts(|row| match texts.get(row).zip(paths.get(row)) {
-            Some((text, path)) => Ok(value_at(text, &parse_path(path)?)),
-            None => Ok(None),
+strict_functions! {
+    /// The scalar at a path, as a text.
+    JSON_VALUE(text: texts, path: texts) -> collect_texts {
+        let found = JsonPath::parse(path)?.find(text)?;
+        found.and_then(|json| match json.as_bytes().first()? {
+            b'{' | b'[' => None,
+            b'"' => serde_json::from_str(&json).ok(),
+            b't' | b'f' => Some(json.into_owned()),
+            _ => Some(number_text(&json)),
         })
-    },
-};
-
-pub(crate) enum Step<'a> {
-    Member(&'a str),
-    /// A negative position counts from the end.
-    Item(i64),
-    /// `.length()`
-    Length,
-    /// A wildcard or a range, whose result is an array.
-    Several,
-}
-
-/// Parses a path such as `$.user['home town']` or `lax $.items[-1]`.
-pub(crate) fn parse_path(path: &str) -> Result<Vec<Step<'_>>, Fault> {
-    let is_mode = |word: &str| ["lax", "strict"].iter().any(|it| it.eq_ignore_ascii_case(word));
-    let mode = path.trim().split_once(char::is_whitespace).filter(|(word, _)| is_mode(word));
-    let whole = mode.map_or(path, |(_, rest)| rest).trim();
-    let (mut rest, mut steps) = (whole.strip_prefix('$').unwrap_or(whole), Vec::new());
-    while !rest.is_empty() {
-        steps.push(take_step(&mut rest).ok_or_else(|| {
-            let examples = "$.user.name, $['home town'] or $.items[0]";
-            Fault::new(format!("{} is not a path such as {examples}", quoted(path)))
-        })?);
-    }
-    Ok(steps)
-}
-
-fn take_step<'a>(rest: &mut &'a str) -> Option<Step<'a>> {
-    if let Some(after) = rest.strip_prefix("..") {
-        *rest = after;
-        return Some(Step::Several);
-    }
-    let text = rest.strip_prefix('.').unwrap_or(rest);
-    let Some(inner) = text.strip_prefix('[').map(str::trim_start) else {
-        let name;
-        (name, *rest) = text.split_at(text.find(['.', '[']).unwrap_or(text.len()));
-        return match name {
-            "*" => Some(Step::Several),
-            "length()" | "size()" => Some(Step::Length),
-            _ => (!name.is_empty() && !name.contains('(')).then_some(Step::Member(name)),
-        };
     };
-    if let Some(quote) = inner.chars().next().filter(|it| ['\'', '"'].contains(it)) {
-        let (name, after) = inner[1..].split_once(quote)?;
-        *rest = after.trim_start().strip_prefix(']')?;
-        return Some(Step::Member(name));
-    }
-    let position;
-    (position, *rest) = inner.split_once(']')?;
-    match position.trim() {
-        several if several == "*" || several.contains([':', ',']) => Some(Step::Several),
-        position => position.parse().ok().map(Step::Item),
-    }
+    JSON_EXISTS(text: texts, path: texts) -> collect_booleans Some(JsonPath::parse(path)?.find(text)?.is_some());
+    /// The array or the object at a path. Wrapping makes an array of one value.
+    JSON_QUERY(text: texts, path: texts, wraps_arrays: booleans, wraps_others: booleans) -> collect_texts {
+        let Some(json) = JsonPath::parse(path)?.find(text)? else { return Ok(None) };
+        let wraps = if json.starts_with('[') { wraps_arrays } else { wraps_others };
+        let json = if wraps { format!("[{json}]").into() } else { json };
+        Some(json).filter(|json| !is_scalar(json)).and_then(|json| compact(&json))
+    };
+    /// True if a lookup without a result counts as empty, and false if it is an error.
+    IS_LAX(text: texts, path: texts) -> collect_booleans {
+        Some(JsonPath::parse(path)?.is_lax && first_value(text) != Some("null"))
+    };
+    /// The first character of a JSON text, or an empty text if it is not JSON.
+    JSON_START(text: texts) -> collect_texts Some(first_value(text).map_or("", |json| &json[..1]).to_owned());
+    /// A decimal without the zeros at its end.
+    JSON_DECIMAL(text: texts) -> collect_texts DecimalDigits::parse(text).map(|digits| digits.decimal_text());
+    JSON_QUOTE(text: texts) -> collect_texts Some(serde_json::Value::from(text).to_string());
+    /// `ERROR ON EMPTY` and `ERROR ON ERROR`
+    FAIL_FOR_PATH(path: texts) -> collect_texts {
+        Err(Fault::new(format!("the JSON has no suitable value at {}", quoted(path))))?
+    };
 }
 
-fn value_at(text: &str, path: &[Step<'_>]) -> Option<String> {
-    // Text after the first value is ignored.
-    let mut value: &RawValue = serde_json::Deserializer::from_str(text).into_iter().next()?.ok()?;
-    for step in path {
-        let items = || serde_json::from_str::<Vec<&RawValue>>(value.get()).ok();
-        let members = || serde_json::from_str::<BTreeMap<String, &RawValue>>(value.get()).ok();
-        value = match step {
-            Step::Member(name) => *members()?.get(*name)?,
-            Step::Item(at) => {
-                let items = items()?;
-                let at = if *at < 0 { items.len() as i64 + at } else { *at };
-                *items.get(usize::try_from(at).ok()?)?
+/// An object or an array after Java has read and written it. Its syntax is valid.
+pub(crate) fn compact(json: &str) -> Option<String> {
+    let (mut out, mut rest) = (String::with_capacity(json.len()), json);
+    while let Some(first) = rest.chars().next() {
+        let length = match first {
+            '"' => {
+                let mut texts = serde_json::Deserializer::from_str(rest).into_iter::<String>();
+                out += &serde_json::Value::from(texts.next()?.ok()?).to_string();
+                texts.byte_offset()
             }
-            Step::Length => {
-                let length = items().map(|it| it.len()).or_else(|| Some(members()?.len()));
-                return length.map(|length| length.to_string());
+            '-' | '0'..='9' => {
+                let length = rest.find(|it: char| !it.is_ascii_digit() && !"+-.eE".contains(it))?;
+                out += &number_text(&rest[..length]);
+                length
             }
-            Step::Several => return None,
+            _ => {
+                out.extend(Some(first).filter(|it| !it.is_whitespace()));
+                first.len_utf8()
+            }
         };
+        rest = &rest[length..];
     }
-    match value.get().as_bytes().first()? {
-        b'n' | b'{' | b'[' => None,
-        b'"' => serde_json::from_str(value.get()).ok(),
-        b't' | b'f' => Some(value.get().to_owned()),
-        _ => Some(number_text(value.get())),
-    }
+    Some(out)
 }
 
 /// A number of JSON after Java has read and written it. One with a fraction or an exponent is a double.
-pub(crate) fn number_text(written: &str) -> String {
+fn number_text(written: &str) -> String {
     let double = written.parse::<f64>().ok().filter(|it| it.is_finite());
     match double.filter(|_| written.contains(['.', 'e', 'E'])) {
         Some(number) => DecimalDigits::of_float(number).float_text(),

@@ -1,13 +1,14 @@
-//! `ROUND` and `TRUNCATE`
+//! Functions of numbers.
 
 use std::sync::Arc;
 
 use arrow_array::{ArrayRef, Decimal128Array, Float64Array};
 
+use super::strict_functions;
 use crate::expression::arguments::Arguments;
 use crate::expression::decimal_digits::{DecimalDigits, Rounding};
 use crate::expression::digits::{divide, number, real};
-use crate::expression::number::scale_of;
+use crate::expression::number::{DIVISION_BY_ZERO, scale_of};
 use crate::expression::{Fault, Function};
 use crate::rows::Scalar;
 use crate::types::Type;
@@ -18,6 +19,38 @@ pub(crate) static ROUND: Function =
 /// `TRUNCATE(number, digits)`
 pub(crate) static TRUNCATE: Function =
     Function { name: "TRUNCATE", run: |arguments| round(arguments, Rounding::TowardZero) };
+
+strict_functions! {
+    ACOS(x: doubles) -> collect_finite Some(x.acos());
+    ASIN(x: doubles) -> collect_finite Some(x.asin());
+    ATAN(x: doubles) -> collect_finite Some(x.atan());
+    ATAN2(y: doubles, x: doubles) -> collect_finite Some(y.atan2(x));
+    COS(x: doubles) -> collect_finite Some(x.cos());
+    COSH(x: doubles) -> collect_finite Some(x.cosh());
+    COT(x: doubles) -> collect_finite Some(x.tan().recip());
+    DEGREES(x: doubles) -> collect_finite Some(x.to_degrees());
+    LOG(base: doubles, x: doubles) -> collect_finite Some(x.ln() / base.ln());
+    RADIANS(x: doubles) -> collect_finite Some(x.to_radians());
+    SIN(x: doubles) -> collect_finite Some(x.sin());
+    SINH(x: doubles) -> collect_finite Some(x.sinh());
+    TAN(x: doubles) -> collect_finite Some(x.tan());
+    TANH(x: doubles) -> collect_finite Some(x.tanh());
+}
+
+/// The remainder of decimals. Both have the scale of the result.
+pub(crate) static DECIMAL_MOD: Function = Function {
+    name: "MOD",
+    run: |arguments| {
+        let (numbers, divisors) = (arguments.decimals(0), arguments.decimals(1));
+        let results =
+            (0..arguments.rows).map(|row| match numbers.get(row).zip(divisors.get(row)) {
+                Some((_, 0)) => Err(Fault::new(DIVISION_BY_ZERO)),
+                pair => Ok(pair.map(|(number, divisor)| number % divisor)),
+            });
+        let results = results.collect::<Result<Decimal128Array, Fault>>()?;
+        Ok(Arc::new(results.with_data_type(arguments.kind.arrow())))
+    },
+};
 
 fn round(arguments: &Arguments<'_>, rounding: Rounding) -> Result<ArrayRef, Fault> {
     let (places, kind) = (arguments.longs(1), arguments.kind);

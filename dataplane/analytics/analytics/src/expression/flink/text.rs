@@ -1,8 +1,11 @@
 //! Functions of texts.
 
+use super::cast::without_suffix;
 use super::strict_functions;
-use crate::expression::Fault;
+use crate::expression::arguments::compiled;
+use crate::expression::decimal_digits::DecimalDigits;
 use crate::expression::text::{length, limited, part};
+use crate::expression::{Fault, Function};
 
 /// The limit for the number of characters or bytes that a function repeats.
 const REPEATED_MAX: usize = 1_000_000;
@@ -64,6 +67,33 @@ strict_functions! {
         let after = if 0 < count { part(text, start.saturating_add(count), i64::MAX) } else { "" };
         Some(limited([part(text, 1, start - 1), new, after].concat())?)
     };
+    /// The position of a part from `start` on, or 0.
+    LOCATE(wanted: texts, text: texts, start: longs) -> collect_longs {
+        Some(if wanted.is_empty() { 1 } else { position(text, wanted, start.max(1), 1) })
+    };
+    /// The position of an occurrence of a part. A start below 0 counts, and searches, from the end.
+    INSTR(text: texts, wanted: texts, start: longs, occurrence: longs) -> collect_longs {
+        if occurrence < 1 {
+            return Err(Fault::new("INSTR counts occurrences from 1"));
+        }
+        let reversed = |text: &str| text.chars().rev().collect::<String>();
+        Some(match start {
+            0 => 0,
+            _ if wanted.is_empty() => if 0 < start { 1 } else { length(text) + 1 },
+            1.. => position(text, wanted, start, occurrence),
+            _ => match position(&reversed(text), &reversed(wanted), start.saturating_neg(), occurrence) {
+                0 => 0,
+                from_end => length(text) + 2 - from_end - length(wanted),
+            },
+        })
+    };
+    IS_ALPHA(text: texts) -> collect_booleans Some(!text.is_empty() && text.chars().all(char::is_alphabetic));
+    IS_DIGIT(text: texts) -> collect_booleans Some(are_digits(text)?);
+    IS_DECIMAL(text: texts) -> collect_booleans {
+        let word = text.trim().strip_prefix(['+', '-']).unwrap_or(text.trim());
+        let is_number = DecimalDigits::parse(without_suffix(text)).is_some() || are_digits(word)?;
+        Some(is_number || ["NaN", "Infinity"].contains(&word))
+    };
     /// A word has only the letters and digits of ASCII.
     INITCAP(text: texts) -> collect_texts {
         let mut is_in_word = false;
@@ -73,6 +103,40 @@ strict_functions! {
         };
         Some(text.chars().map(change).collect())
     };
+}
+
+/// `CONCAT_WS(separator, text, …)` skips the texts that are NULL.
+pub(crate) static CONCAT_WS: Function = Function {
+    name: "CONCAT_WS",
+    run: |arguments| {
+        let separators = arguments.texts(0);
+        let columns: Vec<_> = (1..arguments.values.len()).map(|at| arguments.texts(at)).collect();
+        arguments.collect_texts(|row| {
+            let Some(separator) = separators.get(row) else { return Ok(None) };
+            let parts: Vec<&str> = columns.iter().filter_map(|texts| texts.get(row)).collect();
+            limited_count(1, parts.iter().map(|part| part.len() + separator.len()).sum())?;
+            limited(parts.join(separator)).map(Some)
+        })
+    },
+};
+
+/// True for the decimal digits of any script.
+fn are_digits(text: &str) -> Result<bool, Fault> {
+    Ok(compiled(r"^\p{Nd}+$")?.is_match(text)?)
+}
+
+/// The position of an occurrence of a part from the character `start` on, or 0. Occurrences can overlap.
+fn position(text: &str, wanted: &str, start: i64, occurrence: i64) -> i64 {
+    let (mut rest, mut found) = (part(text, start, i64::MAX), 0);
+    while let Some(at) = rest.find(wanted) {
+        found += 1;
+        if found == occurrence {
+            return length(&text[..text.len() - rest.len() + at]) + 1;
+        }
+        let Some(first) = rest[at..].chars().next() else { break };
+        rest = &rest[at + first.len_utf8()..];
+    }
+    0
 }
 
 fn limited_count(count: i64, bytes: usize) -> Result<usize, Fault> {

@@ -1,9 +1,12 @@
 //! Functions between times, texts and numbers.
 
+use arrow_array::ArrayRef;
+
 use super::strict_functions;
+use crate::expression::arguments::Arguments;
 use crate::expression::datetime::Compiled;
 use crate::expression::{Fault, Function};
-use crate::time::{Formatter, Pattern, parse_leniently};
+use crate::time::{DAY_MILLIS, Formatter, Pattern, parse_leniently, timestamp_text};
 
 /// The years 0 to 9999.
 const MILLIS: std::ops::Range<f64> = -62_167_219_200_000.0..253_402_300_800_000.0;
@@ -12,13 +15,18 @@ const MILLIS: std::ops::Range<f64> = -62_167_219_200_000.0..253_402_300_800_000.
 pub(crate) static TO_TIMESTAMP: Function = Function {
     name: "TO_TIMESTAMP",
     run: |arguments| {
-        let (texts, patterns) = (arguments.texts(0), arguments.texts(1));
-        let mut compiled = Compiled::new(Formatter::parse);
-        arguments.collect_longs(|row| {
-            let Some((text, pattern)) = texts.get(row).zip(patterns.get(row)) else {
-                return Ok(None);
-            };
-            Ok(compiled.get(pattern)?.read(text).or_else(|| parse_leniently(text)))
+        read_texts(arguments, Formatter::parse, |pattern, text| {
+            pattern.read(text).or_else(|| parse_leniently(text))
+        })
+    },
+};
+
+/// `TO_DATE(text, pattern)`
+pub(crate) static TO_DATE: Function = Function {
+    name: "TO_DATE",
+    run: |arguments| {
+        read_texts(arguments, Pattern::parse, |pattern, text| {
+            pattern.read_leniently(text).map(|time| time / DAY_MILLIS * DAY_MILLIS)
         })
     },
 };
@@ -40,12 +48,7 @@ pub(crate) static DATE_FORMAT: Function = Function {
 pub(crate) static READ_LENIENTLY: Function = Function {
     name: "READ_LENIENTLY",
     run: |arguments| {
-        let (texts, patterns) = (arguments.texts(0), arguments.texts(1));
-        let mut compiled = Compiled::new(Pattern::parse);
-        arguments.collect_longs(|row| match texts.get(row).zip(patterns.get(row)) {
-            Some((text, pattern)) => Ok::<_, Fault>(compiled.get(pattern)?.read_leniently(text)),
-            None => Ok(None),
-        })
+        read_texts(arguments, Pattern::parse, |pattern, text| pattern.read_leniently(text))
     },
 };
 
@@ -53,21 +56,33 @@ pub(crate) static READ_LENIENTLY: Function = Function {
 pub(crate) static UNIX_TIMESTAMP: Function = Function {
     name: "UNIX_TIMESTAMP",
     run: |arguments| {
-        let (texts, patterns) = (arguments.texts(0), arguments.texts(1));
-        let mut compiled = Compiled::new(Pattern::parse);
-        arguments.collect_longs(|row| {
-            let Some((text, pattern)) = texts.get(row).zip(patterns.get(row)) else {
-                return Ok(None);
-            };
-            let time = compiled.get(pattern)?.read_leniently(text);
-            Ok(Some(time.map_or(i64::MIN, |millis| millis / 1_000)))
+        read_texts(arguments, Pattern::parse, |pattern, text| {
+            Some(pattern.read_leniently(text).map_or(i64::MIN, |millis| millis / 1_000))
         })
     },
 };
 
 strict_functions! {
+    /// `2024-05-06T10:00:00.5`
+    ISO_TEXT(time: longs) -> collect_texts {
+        Some(timestamp_text(time).replace(' ', "T").trim_end_matches('0').trim_end_matches('.').to_owned())
+    };
     /// The time that is a number of units of this length after the start of 1970. Doubles are exact in the range of years.
     TO_TIMESTAMP_LTZ(count: doubles, millis: doubles) -> collect_longs {
         Some(count * millis).filter(|time| MILLIS.contains(time)).map(|time| time as i64)
     };
+}
+
+/// Reads each text of the first argument with the pattern in the second one.
+fn read_texts<P>(
+    arguments: &Arguments<'_>,
+    parse: fn(&str) -> Result<P, char>,
+    read: impl Fn(&P, &str) -> Option<i64>,
+) -> Result<ArrayRef, Fault> {
+    let (texts, patterns) = (arguments.texts(0), arguments.texts(1));
+    let mut compiled = Compiled::new(parse);
+    arguments.collect_longs(|row| match texts.get(row).zip(patterns.get(row)) {
+        Some((text, pattern)) => Ok(read(compiled.get(pattern)?, text)),
+        None => Ok(None),
+    })
 }

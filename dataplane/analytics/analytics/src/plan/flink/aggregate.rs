@@ -130,8 +130,7 @@ impl Catalog {
                 (bound, group_windows(plan, settings, old))
             }
             Some(PlannedSession { time, gap, partition }) => {
-                let is_window =
-                    |key: &Expression| !matches!(role(key), ColumnRole::Value | ColumnRole::Time);
+                let is_window = |key: &Expression| role(key).is_of_window();
                 let window = match (old, &bound[end].node) {
                     (Some(first), _) => first,
                     (None, Node::Column(end)) => end - 1,

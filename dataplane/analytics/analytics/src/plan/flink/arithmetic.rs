@@ -6,6 +6,7 @@ use super::cast::converted;
 use crate::aggregate::{Aggregate, AggregateCall};
 use crate::error::SqlError;
 use crate::expression::convert::Conversion;
+use crate::expression::flink::number::DECIMAL_MOD;
 use crate::expression::{Expression, Node, number};
 use crate::plan::bind::Binder;
 use crate::plan::literal::long;
@@ -31,7 +32,7 @@ impl Binder<'_> {
         let (left_kind, right_kind) = (left.kind.clone(), right.kind.clone());
         let (left, right) = (beside(left, &right_kind), beside(right, &left_kind));
         match operator {
-            Modulo => self.scalar("MOD", vec![left, right]),
+            Modulo => self.remainder(left, right),
             Minus if is_time(&left.kind) && is_time(&right.kind) => {
                 Err(SqlError::new("the difference of two times needs a unit")
                     .hint("Write TIMESTAMPDIFF(SECOND, earlier, later)"))
@@ -50,6 +51,22 @@ impl Binder<'_> {
             }
             operator => binary(operator, left, right),
         }
+    }
+
+    /// `MOD(number, divisor)`
+    pub(super) fn remainder(
+        &self,
+        number: Expression,
+        divisor: Expression,
+    ) -> Result<Expression, SqlError> {
+        let (Some(common @ Type::Decimal { scale, .. }), Some((p1, s1)), Some((p2, s2))) =
+            (number.kind.common(&divisor.kind), number.kind.digits(), divisor.kind.digits())
+        else {
+            return self.scalar("MOD", vec![number, divisor]);
+        };
+        let precision = ((p1 - s1).min(p2 - s2) + scale).min(DECIMAL_PRECISION);
+        let values = vec![convert(number, &common), convert(divisor, &common)];
+        Ok(Expression::call(&DECIMAL_MOD, values, Type::Decimal { precision, scale }))
     }
 }
 

@@ -5,12 +5,15 @@ use sqlparser::ast::{
     NullTreatment, WindowFrameBound, WindowSpec, WindowType,
 };
 
+use super::TimeMode;
 use super::arithmetic::with_flink_type;
+use super::cast::converted;
 use super::select::order_key;
 use super::table::ARRIVAL;
 use super::window::{check_time, endless};
 use crate::aggregate::{Aggregate, AggregateCall};
 use crate::error::SqlError;
+use crate::expression::convert::Conversion;
 use crate::expression::{Expression, Node};
 use crate::operator::number::Numbering;
 use crate::operator::over::{Extent, Frame, Position, WindowFunction};
@@ -148,7 +151,7 @@ impl Binder<'_> {
         let at = match part {
             "START" => 0,
             "END" => 1,
-            "ROWTIME" => 2,
+            "ROWTIME" | "PROCTIME" => 2,
             _ => return None,
         };
         let missing =
@@ -161,6 +164,12 @@ impl Binder<'_> {
     pub(super) fn current_time(&self, name: &str) -> Result<Expression, SqlError> {
         let known =
             ["CURRENT_TIMESTAMP", "LOCALTIMESTAMP", "NOW", "PROCTIME", "CURRENT_ROW_TIMESTAMP"];
+        let part = |kind| Ok(converted(self.current_time(ARRIVAL)?, &kind, Conversion::Flink));
+        match name {
+            "CURRENT_DATE" => return part(Type::Date),
+            "CURRENT_TIME" | "LOCALTIME" => return part(Type::Time),
+            _ => {}
+        }
         if !known.contains(&name) {
             return Err(SqlError::new(format!("there is no function {name}")));
         }
@@ -172,10 +181,12 @@ impl Binder<'_> {
             return Ok(Expression::column(at, Type::Timestamp));
         }
         // In the columns of a table, the time of the row is still that of its arrival.
-        match hidden.any(|(_, column)| column.name == "APPROXIMATE_ARRIVAL_TIME") {
+        let is_of_table = hidden.any(|(_, column)| column.name == "APPROXIMATE_ARRIVAL_TIME");
+        match is_of_table || self.catalog.time_mode.get() == TimeMode::Arrival {
             true => Ok(Expression::rowtime()),
             false => Err(SqlError::new(format!("{name} is the time at which a record arrived"))
-                .hint("Write it in the query that reads the table")),
+                .hint("After a window of event time, use window_time")
+                .of_time_mode()),
         }
     }
 
@@ -200,8 +211,17 @@ impl Binder<'_> {
             }
             return Ok(Expression { node: Node::Window(0), kind: Type::BigInt });
         }
-        let is_by_time = matches!(order.as_slice(), [(key, options)]
-            if !options.descending && check_time(key, self.scope).is_ok());
+        let is_time = |key| match check_time(key, self.scope) {
+            Err(error) if error.depends_on_time_mode() => {
+                match self.catalog.is_arrival_beside_event_time(key, self.scope) {
+                    true => Ok(true),
+                    false => Err(error),
+                }
+            }
+            checked => Ok(checked.is_ok()),
+        };
+        let is_by_time =
+            matches!(order.as_slice(), [(key, options)] if !options.descending && is_time(key)?);
         if !is_by_time {
             let place = written.order_by.first().map(|key| start(&key.expr));
             let place = place.unwrap_or_else(sqlparser::tokenizer::Span::empty);

@@ -98,7 +98,7 @@ impl Binder<'_> {
             _ => Conversion::Flink,
         };
         // Only the type of another CAST tells the precision of a time.
-        if let (Expr::Cast { data_type, .. }, true) = (code, to.is_text())
+        if let (Expr::Cast { data_type, .. }, true) = (without_parentheses(code), to.is_text())
             && let Some(TimeForm { precision, .. }) = time_form(data_type)
         {
             let pattern = format!("yyyy-MM-dd HH:mm:ss.{}", "S".repeat(precision.min(9) as usize));
@@ -124,4 +124,11 @@ pub(in crate::plan) fn converted(
     conversion: Conversion,
 ) -> Expression {
     Expression { node: Node::Convert(Box::new(value), conversion), kind: to.clone() }
+}
+
+pub(super) fn without_parentheses(mut code: &Expr) -> &Expr {
+    while let Expr::Nested(inner) = code {
+        code = inner;
+    }
+    code
 }

@@ -1,67 +1,75 @@
-//! Scalar functions and operators of Flink SQL.
+//! Scalar functions of Flink SQL.
 
-use sqlparser::ast::{Expr, TrimWhereField};
+use std::f64::consts;
 
-use super::arithmetic::as_time;
-use super::time::part_of_time;
-use crate::error::{SqlError, count};
-use crate::expression::flink::json::{JSON_VALUE, parse_path};
-use crate::expression::flink::number::{ROUND, TRUNCATE};
+use sqlparser::ast::Expr;
+
+use super::cast::converted;
+use crate::error::{NEEDS_FLINK, SqlError, count};
+use crate::expression::convert::Conversion;
 use crate::expression::flink::regex::{self, JavaPatterns};
-use crate::expression::flink::text as flink;
+use crate::expression::flink::{encoding, number, text as flink, url};
 use crate::expression::{Expression, Function, Node, compare, text};
 use crate::plan::bind::Binder;
-use crate::plan::literal::{constant_text, long, text_literal};
+use crate::plan::literal::{boolean_literal, constant_text, long, text_literal};
+use crate::plan::operation::ArgumentKind::{self, Bytes, Double, Text, Whole};
 use crate::plan::operation::{
-    ArgumentKind, argument, balanced, boolean, both, checked_size, choice, comparison, joined,
-    negate_if, prefer_float,
+    argument, balanced, boolean, checked_size, choice, comparison, joined, prefer_float,
 };
 use crate::rows::Scalar;
-use crate::types::{STRING, Type};
+use crate::types::{STRING, STRING_LENGTH, Type};
 
-/// Functions whose arguments are texts and integers.
-const FUNCTIONS: &[(&str, &[ArgumentKind], usize, &Function, Type)] = &[
-    ("INITCAP", &[ArgumentKind::Text], 1, &flink::INITCAP, STRING),
-    ("JSON_VALUE", &[ArgumentKind::Text; 2], 2, &JSON_VALUE, STRING),
-    ("LEFT", &[ArgumentKind::Text, ArgumentKind::Whole], 2, &flink::LEFT, STRING),
-    (
-        "LPAD",
-        &[ArgumentKind::Text, ArgumentKind::Whole, ArgumentKind::Text],
-        3,
-        &flink::LPAD,
-        STRING,
-    ),
-    ("REGEXP", &[ArgumentKind::Text; 2], 2, &regex::REGEXP, Type::Boolean),
-    (
-        "REGEXP_EXTRACT",
-        &[ArgumentKind::Text, ArgumentKind::Text, ArgumentKind::Whole],
-        2,
-        &regex::REGEXP_EXTRACT,
-        STRING,
-    ),
-    ("REGEXP_REPLACE", &[ArgumentKind::Text; 3], 3, &regex::REGEXP_REPLACE, STRING),
-    ("REPEAT", &[ArgumentKind::Text, ArgumentKind::Whole], 2, &flink::REPEAT, STRING),
-    ("REPLACE", &[ArgumentKind::Text; 3], 3, &flink::REPLACE, STRING),
-    ("REVERSE", &[ArgumentKind::Text], 1, &flink::REVERSE, STRING),
-    ("RIGHT", &[ArgumentKind::Text, ArgumentKind::Whole], 2, &flink::RIGHT, STRING),
-    (
-        "RPAD",
-        &[ArgumentKind::Text, ArgumentKind::Whole, ArgumentKind::Text],
-        3,
-        &flink::RPAD,
-        STRING,
-    ),
-    (
-        "SPLIT_INDEX",
-        &[ArgumentKind::Text, ArgumentKind::Text, ArgumentKind::Whole],
-        3,
-        &flink::SPLIT_INDEX,
-        STRING,
-    ),
+/// Functions with fixed kinds of arguments. A name has an entry for each number of arguments.
+const FUNCTIONS: &[(&str, &[ArgumentKind], &Function, Type)] = &[
+    ("ACOS", &[Double], &number::ACOS, Type::Double),
+    ("ASCII", &[Text], &encoding::ASCII, Type::Integer),
+    ("ASIN", &[Double], &number::ASIN, Type::Double),
+    ("ATAN", &[Double], &number::ATAN, Type::Double),
+    ("ATAN2", &[Double, Double], &number::ATAN2, Type::Double),
+    ("BIN", &[Whole], &encoding::BIN, STRING),
+    ("CHR", &[Whole], &encoding::CHR, STRING),
+    ("COS", &[Double], &number::COS, Type::Double),
+    ("COSH", &[Double], &number::COSH, Type::Double),
+    ("COT", &[Double], &number::COT, Type::Double),
+    ("DECODE", &[Bytes, Text], &encoding::DECODE, STRING),
+    ("DEGREES", &[Double], &number::DEGREES, Type::Double),
+    ("ENCODE", &[Text, Text], &encoding::ENCODE, Type::Binary(STRING_LENGTH)),
+    ("FROM_BASE64", &[Text], &encoding::FROM_BASE64, STRING),
+    ("HEX", &[Whole], &encoding::HEX, STRING),
+    ("INITCAP", &[Text], &flink::INITCAP, STRING),
+    ("INSTR", &[Text, Text, Whole, Whole], &flink::INSTR, Type::Integer),
+    ("LEFT", &[Text, Whole], &flink::LEFT, STRING),
+    ("LOCATE", &[Text, Text, Whole], &flink::LOCATE, Type::Integer),
+    ("LOG", &[Double, Double], &number::LOG, Type::Double),
+    ("LPAD", &[Text, Whole, Text], &flink::LPAD, STRING),
+    ("MD5", &[Text], &encoding::MD5, STRING),
+    ("PARSE_URL", &[Text, Text], &url::PARSE_URL, STRING),
+    ("PARSE_URL", &[Text, Text, Text], &url::URL_PARAMETER, STRING),
+    ("RADIANS", &[Double], &number::RADIANS, Type::Double),
+    ("REGEXP", &[Text, Text], &regex::REGEXP, Type::Boolean),
+    ("REGEXP_EXTRACT", &[Text, Text], &regex::REGEXP_EXTRACT, STRING),
+    ("REGEXP_EXTRACT", &[Text, Text, Whole], &regex::REGEXP_EXTRACT, STRING),
+    ("REGEXP_REPLACE", &[Text, Text, Text], &regex::REGEXP_REPLACE, STRING),
+    ("REPEAT", &[Text, Whole], &flink::REPEAT, STRING),
+    ("REPLACE", &[Text, Text, Text], &flink::REPLACE, STRING),
+    ("REVERSE", &[Text], &flink::REVERSE, STRING),
+    ("RIGHT", &[Text, Whole], &flink::RIGHT, STRING),
+    ("RPAD", &[Text, Whole, Text], &flink::RPAD, STRING),
+    ("SHA1", &[Text], &encoding::SHA1, STRING),
+    ("SHA2", &[Text, Whole], &encoding::SHA2, STRING),
+    ("SIN", &[Double], &number::SIN, Type::Double),
+    ("SINH", &[Double], &number::SINH, Type::Double),
+    ("SPLIT_INDEX", &[Text, Text, Whole], &flink::SPLIT_INDEX, STRING),
+    ("TAN", &[Double], &number::TAN, Type::Double),
+    ("TANH", &[Double], &number::TANH, Type::Double),
+    ("TO_BASE64", &[Bytes], &encoding::TO_BASE64, STRING),
 ];
 
+/// Functions whose results do not depend on the records alone. A replay after a crash could not repeat them.
+const RANDOM: [&str; 3] = ["RAND", "RAND_INTEGER", "UUID"];
+
 /// Functions that both dialects have.
-const SHARED: [&str; 13] = [
+const SHARED: [&str; 12] = [
     "ABS",
     "CHARACTER_LENGTH",
     "CHAR_LENGTH",
@@ -70,7 +78,6 @@ const SHARED: [&str; 13] = [
     "LN",
     "LOG10",
     "LOWER",
-    "MOD",
     "NULLIF",
     "POWER",
     "SQRT",
@@ -78,59 +85,6 @@ const SHARED: [&str; 13] = [
 ];
 
 impl Binder<'_> {
-    /// Binds an expression that has other rules than in the other dialect.
-    pub(in crate::plan) fn flink_expression(
-        &mut self,
-        code: &Expr,
-    ) -> Result<Option<Expression>, SqlError> {
-        Ok(Some(match code {
-            Expr::Identifier(name) => self.scope.resolve(std::slice::from_ref(name))?,
-            Expr::Cast { kind, expr, data_type, .. } => self.flink_cast(kind, expr, data_type)?,
-            Expr::Between { expr, negated, low, high } => {
-                let value = self.bind(expr)?;
-                let (low, high) = (self.bind(low)?, self.bind(high)?);
-                let (low, high) = (as_time(low, &value.kind)?, as_time(high, &value.kind)?);
-                let above = comparison(&compare::GREATER_OR_EQUAL, value.clone(), low)?;
-                let below = comparison(&compare::LESS_OR_EQUAL, value, high)?;
-                checked_size(negate_if(*negated, both(above, below)))?
-            }
-            Expr::Extract { field, expr, .. } => {
-                let value = self.bind(expr)?;
-                part_of_time(field, value)?
-            }
-            Expr::Trim { trim_where, trim_what, expr, .. } => {
-                let removed = match trim_what {
-                    Some(removed) => self.text(removed)?,
-                    None => text_literal(" "),
-                };
-                let function = match trim_where {
-                    Some(TrimWhereField::Leading) => &flink::TRIM_LEADING,
-                    Some(TrimWhereField::Trailing) => &flink::TRIM_TRAILING,
-                    Some(TrimWhereField::Both) | None => &flink::TRIM,
-                };
-                part_of_text(function, vec![self.text(expr)?, removed])
-            }
-            Expr::Substring { expr, substring_from: Some(from), substring_for, .. } => {
-                let mut values = vec![self.text(expr)?, self.whole(from)?];
-                values.push(match substring_for {
-                    Some(count) => self.whole(count)?,
-                    None => long(i64::MAX),
-                });
-                part_of_text(&flink::SUBSTRING, values)
-            }
-            Expr::Overlay { expr, overlay_what, overlay_from, overlay_for } => {
-                let (value, new) = (self.text(expr)?, self.text(overlay_what)?);
-                let count = match overlay_for {
-                    Some(count) => self.whole(count)?,
-                    None => Expression::call(&text::CHAR_LENGTH, vec![new.clone()], Type::BigInt),
-                };
-                let values = vec![value, new, self.whole(overlay_from)?, count];
-                Expression::call(&flink::OVERLAY, values, STRING)
-            }
-            _ => return Ok(None),
-        }))
-    }
-
     /// Calls a function for single rows.
     pub(in crate::plan) fn flink_function(
         &mut self,
@@ -139,6 +93,9 @@ impl Binder<'_> {
     ) -> Result<Expression, SqlError> {
         if let ("TIMESTAMPDIFF" | "TIMESTAMPADD", [unit, one, other]) = (name, written) {
             return self.time_arithmetic(name, unit, one, other);
+        }
+        if let Some(call) = self.json_function(name, written)? {
+            return Ok(call);
         }
         let values = written.iter().map(|value| self.bind(value));
         let mut values = values.collect::<Result<Vec<Expression>, SqlError>>()?;
@@ -154,6 +111,10 @@ impl Binder<'_> {
             ("CONCAT", [_, ..]) => {
                 let parts = values.iter().map(text).collect::<Result<Vec<_>, SqlError>>()?;
                 Ok(balanced(parts, &joined))
+            }
+            ("CONCAT_WS", [_, ..]) => {
+                let parts = values.iter().map(text).collect::<Result<_, SqlError>>()?;
+                Ok(Expression::call(&flink::CONCAT_WS, parts, STRING))
             }
             ("IF", [condition, yes, no]) => {
                 let condition = boolean(condition.clone(), "IF")?;
@@ -197,20 +158,46 @@ impl Binder<'_> {
                 rounded(name, value, zero)
             }
             ("ROUND" | "TRUNCATE", [value, digits]) => rounded(name, value, digits.clone()),
+            ("INSTR", [_, _, _]) => known(name, [values, vec![long(1)]].concat()),
+            ("MOD", [one, other]) => self.remainder(one.clone(), other.clone()),
+            ("PI", []) => Ok(double(consts::PI)),
+            ("E", []) => Ok(double(consts::E)),
+            ("LOG", [_]) => self.scalar("LN", values),
+            ("LOG2", [value]) => known("LOG", vec![double(2.0), value.clone()]),
+            ("SIGN", [value]) => sign(argument(value.clone(), ArgumentKind::Number)?),
+            ("HEX", [value]) if value.kind.is_text() => {
+                Ok(Expression::call(&encoding::HEX_OF_TEXT, values, STRING))
+            }
+            ("TO_BASE64", [value]) if value.kind.is_text() => {
+                let bytes = converted(value.clone(), &Type::Binary(STRING_LENGTH), Conversion::Flink);
+                known(name, vec![bytes])
+            }
+            ("SHA224" | "SHA256" | "SHA384" | "SHA512", [value]) => {
+                let bits = name["SHA".len()..].parse().expect("the names end with a number");
+                known("SHA2", vec![value.clone(), long(bits)])
+            }
+            ("IS_ALPHA", [value]) => Ok(test_of_text(&flink::IS_ALPHA, value)),
+            // As in Flink, only the type of a number counts.
+            ("IS_DIGIT", [value]) if value.kind.integer_bits().is_some() => Ok(boolean_literal(true)),
+            ("IS_DIGIT", [value]) => Ok(test_of_text(&flink::IS_DIGIT, value)),
+            ("IS_DECIMAL", [value]) if value.kind.is_number() => {
+                Ok(boolean_literal(!matches!(value.kind, Type::Decimal { .. })))
+            }
+            ("IS_DECIMAL", [value]) => Ok(test_of_text(&flink::IS_DECIMAL, value)),
+            (name, _) if RANDOM.contains(&name) => {
+                Err(SqlError::new(format!("{name} is not supported, because results must be the same after a restart"))
+                    .hint("Derive the value from the record, as in MD5 of a column with METADATA FROM 'sequence-number'"))
+            }
             (name, _) if SHARED.contains(&name) => self.scalar(name, values),
             _ => known(name, values),
         }
     }
 
-    /// Refuses a constant path or regular expression with an error, which would otherwise be found for each row.
+    /// Refuses a constant regular expression with an error, which would otherwise be found for each row.
     fn check_constants(&self, name: &str, values: &[Expression]) -> Result<(), SqlError> {
         let constant = |at: usize| constant_text(values.get(at)?);
-        match constant(1) {
-            Some(path) if name == "JSON_VALUE" => _ = parse_path(path)?,
-            Some(regex) if name.starts_with("REGEXP") => {
-                _ = JavaPatterns::default().get(regex, "")?
-            }
-            _ => {}
+        if let Some(regex) = constant(1).filter(|_| name.starts_with("REGEXP")) {
+            JavaPatterns::default().get(regex, "")?;
         }
         let names_group = |new: &str| {
             new.split('$').skip(1).any(|it| it.starts_with(|it: char| it.is_ascii_digit()))
@@ -224,10 +211,27 @@ impl Binder<'_> {
     }
 }
 
-/// A call whose result is not longer than its first argument.
-fn part_of_text(function: &'static Function, values: Vec<Expression>) -> Expression {
-    let kind = Type::Varchar(values[0].kind.text_length());
-    Expression::call(function, values, kind)
+fn double(number: f64) -> Expression {
+    Expression::literal(Type::Double, Scalar::Double(number))
+}
+
+/// `SIGN(number)`, which has the type of the number.
+fn sign(value: Expression) -> Result<Expression, SqlError> {
+    let zero = Expression::literal(Type::Integer, Scalar::Long(0));
+    let branch = |order, sign| {
+        let sign = converted(long(sign), &value.kind, Conversion::Flink);
+        Ok::<_, SqlError>((comparison(order, value.clone(), zero.clone())?, sign))
+    };
+    checked_size(choice(vec![branch(&compare::GREATER, 1)?, branch(&compare::LESS, -1)?], value)?)
+}
+
+/// A test that is false for NULL, and for values that are not texts.
+fn test_of_text(function: &'static Function, value: &Expression) -> Expression {
+    let holds = match value.kind.is_text() {
+        true => Expression::call(function, vec![value.clone()], Type::Boolean),
+        false => Expression::literal(Type::Boolean, Scalar::Null),
+    };
+    Expression::call(&compare::IS_TRUE, vec![holds], Type::Boolean)
 }
 
 /// `ROUND(number, digits)` and `TRUNCATE(number, digits)`
@@ -241,23 +245,26 @@ fn rounded(name: &str, value: &Expression, digits: Expression) -> Result<Express
         }
         (kind, _) => kind.clone(),
     };
-    let function = if name == "ROUND" { &ROUND } else { &TRUNCATE };
+    let function = if name == "ROUND" { &number::ROUND } else { &number::TRUNCATE };
     Ok(Expression::call(function, vec![value, digits], kind))
 }
 
 /// Calls a function of [`FUNCTIONS`].
 fn known(name: &str, values: Vec<Expression>) -> Result<Expression, SqlError> {
-    let Some((_, wants, needed, function, kind)) = FUNCTIONS.iter().find(|it| it.0 == name) else {
-        return Err(SqlError::new(format!(
-            "there is no function {name}, or not with these arguments"
-        ))
-        .hint("The documentation lists the functions of the dialect. Others need Apache Flink"));
+    let named = FUNCTIONS.iter().filter(|it| it.0 == name);
+    let Some((_, wants, function, kind)) = named.clone().find(|it| it.1.len() == values.len())
+    else {
+        return Err(match named.map(|it| it.1.len()).max() {
+            Some(most) => {
+                SqlError::new(format!("{name} cannot have {}", count(values.len(), "argument")))
+                    .hint(format!("Its longest form has {most}"))
+            }
+            None => {
+                SqlError::new(format!("there is no function {name}, or not with these arguments"))
+                    .hint(format!("The documentation lists the functions. {NEEDS_FLINK}"))
+            }
+        });
     };
-    if !(*needed..=wants.len()).contains(&values.len()) {
-        let most = count(wants.len(), "argument");
-        let wanted = if *needed < wants.len() { format!("{needed} to {most}") } else { most };
-        return Err(SqlError::new(format!("{name} takes {wanted}, not {}", values.len())));
-    }
     let values = values.into_iter().zip(*wants).map(|(value, want)| {
         argument(value, *want).map_err(|error| SqlError::new(format!("{name}: {error}")))
     });

@@ -2,7 +2,7 @@
 
 use arrow_schema::DataType;
 
-use super::window::{late_rows, window_time, with_role};
+use super::window::{late_rows, mixed_times, window_time, with_role};
 use crate::error::SqlError;
 use crate::expression::{Expression, Node, compare, number};
 use crate::operator::join::JoinSide;
@@ -134,8 +134,9 @@ fn interval(
             },
         ))
     });
-    let known = equal.chain(limited);
-    let known: Vec<(usize, usize, Interval)> = known
+    let compared: Vec<(usize, usize, Interval)> = equal.chain(limited).collect();
+    let known: Vec<&(usize, usize, Interval)> = compared
+        .iter()
         .filter(|(left, right, _)| {
             *left < first_right && first_right <= *right && is_time(*left) && is_time(*right)
         })
@@ -149,6 +150,10 @@ fn interval(
             let times = [*left, *right].map(|at| Expression::column(at, Type::Timestamp));
             return Ok((times, [(-least).max(0), greatest.max(0)]));
         }
+    }
+    let is_other = |at: &usize| scope.role(*at) == ColumnRole::OtherTime;
+    if compared.iter().any(|(left, right, _)| is_other(left) || is_other(right)) {
+        return Err(mixed_times());
     }
     let has_windows = with_role(&scope.sources, ColumnRole::WindowEnd).is_some();
     Err(SqlError::new(

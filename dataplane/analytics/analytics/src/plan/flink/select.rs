@@ -3,9 +3,11 @@
 use arrow_schema::SortOptions;
 use sqlparser::ast::{OrderByExpr, OrderBySort};
 
+use super::TimeMode;
 use super::aggregate::GroupWindow;
+use super::table::ARRIVAL;
 use super::top::limit_numbering;
-use super::window::{check_time, late_rows, window_time};
+use super::window::{check_time, late_rows, mixed_times, window_time};
 use crate::aggregate::Aggregate;
 use crate::error::SqlError;
 use crate::expression::{Expression, Node};
@@ -21,7 +23,11 @@ use crate::sql::{Grouping, Item, Select};
 use crate::types::Type;
 
 impl Catalog {
-    pub(in crate::plan) fn flink_select(&self, select: &Select) -> Result<Planned, SqlError> {
+    pub(in crate::plan) fn flink_select(
+        &self,
+        select: &Select,
+        is_subquery: bool,
+    ) -> Result<Planned, SqlError> {
         let PlannedSource { plan, sources, mut kinds, mut session, .. } =
             self.part(&select.from, &select.windows)?;
         let mut plan = plan.ok_or_else(|| {
@@ -37,10 +43,8 @@ impl Catalog {
                 .condition(condition, "WHERE")
                 .map_err(|error| hint_of_alias(error, condition, names))?;
             // As in Flink, rows that the condition drops do not extend sessions.
-            let names_window = |node: &Node| {
-                let is_value = |role| matches!(role, ColumnRole::Value | ColumnRole::Time);
-                matches!(node, Node::Column(at) if !is_value(scope.role(*at)))
-            };
+            let names_window =
+                |node: &Node| matches!(node, Node::Column(at) if scope.role(*at).is_of_window());
             if session.is_some() && condition.any(&mut { names_window }) {
                 return Err(SqlError::new("WHERE cannot use the window columns of SESSION")
                     .at(select.span)
@@ -61,8 +65,27 @@ impl Catalog {
         let order = order.collect::<Result<Vec<_>, SqlError>>()?;
         let is_grouped =
             !matches!(select.grouping, Grouping::None) || !binder.aggregates.is_empty();
+        let carries_arrival = self.time_mode.get() != TimeMode::Event
+            && is_subquery
+            && !is_grouped
+            && !select.is_distinct;
+        let arrival = binder.current_time(ARRIVAL).ok().filter(|_| carries_arrival);
+        let hidden_at = arrival.as_ref().map(|_| items.len());
+        items.extend(arrival.map(|value| Selected {
+            value,
+            name: ARRIVAL.to_owned(),
+            place: select.span,
+            member: None,
+        }));
         let role = |item: &Selected| match item.value.node {
-            Node::Column(at) if !is_grouped || scope.role(at) != ColumnRole::Time => scope.role(at),
+            // `TUMBLE_ROWTIME(…)`
+            Node::Column(at) if binder.flink.group_window.map(|first| first + 2) == Some(at) => {
+                ColumnRole::WindowTime
+            }
+            Node::Column(at) if !is_grouped || scope.role(at).is_of_window() => scope.role(at),
+            Node::Rowtime if !is_grouped && self.time_mode.get() == TimeMode::Arrival => {
+                ColumnRole::Time
+            }
             _ => ColumnRole::Value,
         };
         let roles: Vec<ColumnRole> = items.iter().map(role).collect();
@@ -92,6 +115,10 @@ impl Catalog {
             self.needs_event_time.set(true);
             let (time, late) = (key.clone(), Some(late_rows(&scope.sources)));
             plan = Plan::InOrder { input: Box::new(plan), time, late, keeps_peers: false };
+        } else if let [(key, _)] = order.as_slice()
+            && matches!(key.node, Node::Column(at) if scope.role(at) == ColumnRole::OtherTime)
+        {
+            return Err(mixed_times().at(select.span));
         } else if let Some(key) = select.order_by.first() {
             return Err(SqlError::new("a stream can only be sorted by its event time")
                 .at(start(&key.expr))
@@ -102,7 +129,10 @@ impl Catalog {
             role,
             ..Column::new(&item.name, item.value.kind.clone()).into()
         };
-        let columns: Vec<ScopeColumn> = items.iter().zip(roles).map(column).collect();
+        let mut columns: Vec<ScopeColumn> = items.iter().zip(roles).map(column).collect();
+        if let Some(at) = hidden_at {
+            columns[at].column.is_hidden = true;
+        }
         let values: Vec<Expression> = items.into_iter().map(|item| item.value).collect();
         let all = values.iter().enumerate();
         let all = all.map(|(at, value)| Expression::column(at, value.kind.clone())).collect();
@@ -113,6 +143,12 @@ impl Catalog {
             plan = Plan::Distinct { input: Box::new(plan), columns: all, time };
         }
         Ok(Planned { plan, columns, places })
+    }
+
+    /// True for `PROCTIME()` in a query that is processed by event time.
+    pub(super) fn is_arrival_beside_event_time(&self, time: &Expression, scope: &Scope) -> bool {
+        self.time_mode.get() != TimeMode::Arrival
+            && matches!(time.node, Node::Column(at) if scope.role(at) == ColumnRole::OtherTime)
     }
 
     /// Plans the functions with `OVER`, whose results follow the columns of the rows.
@@ -142,8 +178,13 @@ impl Catalog {
                 keeps_peers: false,
             };
             plan = Plan::Number { input: Box::new(input), numbering, column: width };
+            self.needs_event_time.set(true);
         } else if let Some(time) = flink.time {
-            plan = Plan::InOrder { input: Box::new(plan), time, late, keeps_peers: true };
+            // Rows are in the order of their arrival already.
+            if !self.is_arrival_beside_event_time(&time, scope) {
+                plan = Plan::InOrder { input: Box::new(plan), time, late, keeps_peers: true };
+                self.needs_event_time.set(true);
+            }
             // The arguments become columns first, so that a row without one leaves its neighbours together.
             let mut columns: Vec<Expression> = kinds
                 .iter()
@@ -178,7 +219,6 @@ impl Catalog {
         } else {
             return Ok(plan);
         }
-        self.needs_event_time.set(true);
         for item in items {
             item.value = item.value.rewrite(&mut |part| match part.node {
                 Node::Window(at) => Some(Expression::column(width + at, part.kind.clone())),

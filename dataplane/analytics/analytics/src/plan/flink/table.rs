@@ -2,7 +2,7 @@
 
 use super::cast::{time_form, type_of_flink};
 use super::options::{Settings, TableOptions};
-use super::{PartitionKey, SinkConnector, TableSink, TableSource, column};
+use super::{PartitionKey, SinkConnector, TableSink, TableSource, TimeMode, column};
 use crate::error::SqlError;
 use crate::expression::Expression;
 use crate::input::{FlinkRules, InputColumn, InputSchema};
@@ -21,7 +21,8 @@ pub(super) const ARRIVAL: &str = "CURRENT_TIMESTAMP";
 
 /// Reads a table.
 pub(in crate::plan) struct Scan {
-    pub(in crate::plan) columns: Vec<ScopeColumn>,
+    /// With the roles for processing by event time.
+    columns: Vec<ScopeColumn>,
     /// Their values, for the columns of the relation. The shard follows them.
     values: Vec<Expression>,
     watermark: Option<WatermarkSettings>,
@@ -179,6 +180,8 @@ impl Catalog {
             }
         }
         let scope = Scope { dialect: self.dialect, sources: vec![scope] };
+        let role_of_arrival =
+            if table.watermark.is_none() { ColumnRole::Time } else { ColumnRole::OtherTime };
         let (mut columns, mut values) = (Vec::<ScopeColumn>::new(), Vec::new());
         for it in &table.columns {
             let name = &it.name;
@@ -198,10 +201,8 @@ impl Catalog {
                     Binder::new(self, &scope, &[]).only(code, "a column")?
                 }
             };
-            // PROCTIME() is the time of the rows if there is no other.
-            let is_time =
-                table.watermark.is_none() && value.node == crate::expression::Node::Rowtime;
-            let role = if is_time { ColumnRole::Time } else { ColumnRole::Value };
+            let is_arrival = value.node == crate::expression::Node::Rowtime;
+            let role = if is_arrival { role_of_arrival } else { ColumnRole::Value };
             let column = Column::new(&name.text, value.kind.clone());
             columns.push(ScopeColumn { role, ..column.into() });
             values.push(value);
@@ -211,8 +212,7 @@ impl Catalog {
             Some(watermark) => Some(self.watermark(table, watermark, &mut columns, settings)?),
         };
         let arrival = Column { is_hidden: true, ..Column::new(ARRIVAL, Type::Timestamp) };
-        let role = if watermark.is_none() { ColumnRole::Time } else { ColumnRole::Value };
-        columns.push(ScopeColumn { role, ..arrival.into() });
+        columns.push(ScopeColumn { role: role_of_arrival, ..arrival.into() });
         values.extend([Expression::rowtime(), find("SHARD_ID")]);
         Ok(Scan { columns, values, watermark })
     }
@@ -259,19 +259,27 @@ impl Catalog {
         })
     }
 
-    /// The rows of a table, with its columns.
-    pub(in crate::plan) fn scan(&self, at: usize) -> Plan {
-        let Scan { values, watermark, .. } = &self.scans[at];
-        let mut columns = values.clone();
-        let watermark = watermark.as_ref().filter(|_| self.has_event_time.get());
-        if watermark.is_none() {
-            columns.pop();
+    /// The rows of a table, and their columns.
+    pub(in crate::plan) fn scan(&self, scan: &Scan, at: usize) -> (Plan, Vec<ScopeColumn>) {
+        let (mut columns, mut values) = (scan.columns.clone(), scan.values.clone());
+        let is_by_arrival = self.time_mode.get() == TimeMode::Arrival;
+        for column in columns.iter_mut().filter(|_| is_by_arrival && scan.watermark.is_some()) {
+            column.role = match column.role {
+                ColumnRole::Time => ColumnRole::OtherTime,
+                ColumnRole::OtherTime => ColumnRole::Time,
+                role => role,
+            };
         }
-        let input = Box::new(Plan::Relation(at));
-        let plan = Plan::Project { input, columns, time: None };
+        let watermark =
+            scan.watermark.clone().filter(|_| self.has_event_time.get() && !is_by_arrival);
+        if watermark.is_none() {
+            values.pop();
+        }
+        let plan =
+            Plan::Project { input: Box::new(Plan::Relation(at)), columns: values, time: None };
         match watermark {
-            None => plan,
-            Some(settings) => Plan::Watermark { input: Box::new(plan), settings: settings.clone() },
+            None => (plan, columns),
+            Some(settings) => (Plan::Watermark { input: Box::new(plan), settings }, columns),
         }
     }
 }

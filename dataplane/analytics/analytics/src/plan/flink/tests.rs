@@ -42,6 +42,14 @@ fn errors_say_what_to_write() {
             "SELECT userId FROM TABLE(TUMBLE(TABLE clicks, DESCRIPTOR(id), INTERVAL '1' MINUTE))".to_owned(),
             "WATERMARK FOR time AS time",
         ),
+        (
+            "SELECT MAX(userId) FROM clicks GROUP BY TUMBLE(ts, INTERVAL '1' DAY) \
+             UNION ALL SELECT MAX(userId) FROM clicks GROUP BY TUMBLE(PROCTIME(), INTERVAL '1' DAY)".to_owned(),
+            "use both the event time and PROCTIME()",
+        ),
+        ("SELECT UUID() FROM clicks".to_owned(), "must be the same after a restart"),
+        ("SELECT CONVERT_TZ(userId, 'UTC', 'Berlin') FROM clicks".to_owned(), "such as Europe/Berlin"),
+        ("SELECT LPAD(userId, 3) FROM clicks".to_owned(), "LPAD cannot have 2 arguments"),
         ("SELECT ts - ts FROM clicks".to_owned(), "TIMESTAMPDIFF(SECOND"),
         ("SELECT id FROM clicks".to_owned(), "a is of type STRING, and its value of type INTEGER. Convert it"),
     ] {

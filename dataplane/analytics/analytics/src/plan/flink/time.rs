@@ -1,40 +1,24 @@
 //! Functions of times in Flink SQL.
 
-use sqlparser::ast::{DateTimeField, Expr};
+use sqlparser::ast::DateTimeField;
 
+use super::calendar::part_of_time;
 use super::cast::converted;
 use crate::error::SqlError;
 use crate::expression::convert::Conversion;
 use crate::expression::datetime::{self, Compiled};
+use crate::expression::flink::calendar::{CONVERT_TZ, find_zone};
 use crate::expression::flink::time as flink;
 use crate::expression::{Expression, Node, number};
 use crate::plan::bind::Binder;
 use crate::plan::call::SAME;
-use crate::plan::literal::{constant_text, long, text_literal, unit_of};
-use crate::plan::operation::{ArgumentKind, argument, convert, extract, is_time};
+use crate::plan::literal::{constant_text, long, text_literal};
+use crate::plan::operation::{ArgumentKind, argument, convert};
 use crate::rows::Scalar;
 use crate::time::{Formatter, Pattern};
-use crate::types::{STRING, Type, Unit};
+use crate::types::{STRING, Type};
 
 const SQL_PATTERN: &str = "yyyy-MM-dd HH:mm:ss";
-
-/// `EXTRACT(unit FROM time)`, which is a whole number.
-pub(super) fn part_of_time(
-    field: &DateTimeField,
-    value: Expression,
-) -> Result<Expression, SqlError> {
-    match field {
-        DateTimeField::Epoch if is_time(&value.kind) => {
-            Ok(Expression::call(&number::DIVIDE, vec![value, long(1_000)], Type::BigInt))
-        }
-        DateTimeField::Quarter => {
-            let month = extract(Unit::Month, value)?;
-            let month = Expression::call(&number::ADD, vec![month, long(2)], Type::BigInt);
-            Ok(Expression::call(&number::DIVIDE, vec![month, long(3)], Type::BigInt))
-        }
-        field => Ok(converted(extract(unit_of(field)?, value)?, &Type::BigInt, Conversion::Flink)),
-    }
-}
 
 impl Binder<'_> {
     /// Calls a function of times. Returns `None` if there is none with this name and number of arguments.
@@ -47,6 +31,9 @@ impl Binder<'_> {
             "YEAR" => Some(DateTimeField::Year),
             "QUARTER" => Some(DateTimeField::Quarter),
             "MONTH" => Some(DateTimeField::Month),
+            "WEEK" => Some(DateTimeField::Week(None)),
+            "DAYOFYEAR" => Some(DateTimeField::Doy),
+            "DAYOFWEEK" => Some(DateTimeField::Dow),
             "DAYOFMONTH" => Some(DateTimeField::Day),
             "HOUR" => Some(DateTimeField::Hour),
             "MINUTE" => Some(DateTimeField::Minute),
@@ -58,13 +45,7 @@ impl Binder<'_> {
             (_, [time]) if let Some(field) = field => part_of_time(&field, time.clone())?,
             ("NOW" | "PROCTIME" | "CURRENT_ROW_TIMESTAMP", []) => self.current_time(name)?,
             ("DATE_FORMAT", [written, pattern]) if written.kind.is_text() => {
-                let values = vec![written.clone(), text_literal(SQL_PATTERN)];
-                let time = Expression::call(&flink::READ_LENIENTLY, values, Type::Timestamp);
-                Expression::call(
-                    &datetime::WRITE_DATE,
-                    vec![old_pattern(Some(pattern))?, time],
-                    STRING,
-                )
+                text_of_time(time_of_text(written.clone()), Some(pattern))?
             }
             ("DATE_FORMAT", [time, pattern]) => {
                 formatter(pattern)?;
@@ -80,6 +61,21 @@ impl Binder<'_> {
                 Expression::call(&flink::TO_TIMESTAMP, values, Type::Timestamp)
             }
             ("TO_DATE", [value]) => converted(text(value)?, &Type::Date, Conversion::FlinkOrNull),
+            ("TO_DATE", [value, pattern]) => {
+                let values = vec![text(value)?, old_pattern(Some(pattern))?];
+                Expression::call(&flink::TO_DATE, values, Type::Date)
+            }
+            ("CONVERT_TZ", [written, from, to]) => {
+                [from, to]
+                    .into_iter()
+                    .filter_map(constant_text)
+                    .try_for_each(|it| find_zone(it).map(drop))?;
+                let values = vec![time_of_text(text(written)?), text(from)?, text(to)?];
+                text_of_time(Expression::call(&CONVERT_TZ, values, Type::Timestamp), None)?
+            }
+            ("UNIX_TIMESTAMP", []) => {
+                part_of_time(&DateTimeField::Epoch, self.current_time("NOW")?)?
+            }
             ("TO_TIMESTAMP_LTZ", [value, precision]) => time_of_number(value, precision)?,
             ("UNIX_TIMESTAMP", [value, pattern @ ..]) if pattern.len() < 2 => {
                 let values = vec![text(value)?, old_pattern(pattern.first())?];
@@ -90,12 +86,10 @@ impl Binder<'_> {
                     convert(argument(seconds.clone(), ArgumentKind::Whole)?, &Type::BigInt);
                 let millis =
                     Expression::call(&number::MULTIPLY, vec![seconds, long(1_000)], Type::BigInt);
-                let time = Expression::call(&SAME, vec![millis], Type::Timestamp);
-                Expression::call(
-                    &datetime::WRITE_DATE,
-                    vec![old_pattern(pattern.first())?, time],
-                    STRING,
-                )
+                text_of_time(
+                    Expression::call(&SAME, vec![millis], Type::Timestamp),
+                    pattern.first(),
+                )?
             }
             _ => return Ok(None),
         }))
@@ -117,44 +111,14 @@ impl Binder<'_> {
             self.catalog.warn(format!("as in Flink, TO_TIMESTAMP ignores {what}"));
         }
     }
+}
 
-    /// `TIMESTAMPDIFF(unit, earlier, later)` and `TIMESTAMPADD(unit, number, time)`
-    pub(super) fn time_arithmetic(
-        &mut self,
-        name: &str,
-        unit: &Expr,
-        one: &Expr,
-        other: &Expr,
-    ) -> Result<Expression, SqlError> {
-        let units = [
-            ("SECOND", Unit::Second),
-            ("MINUTE", Unit::Minute),
-            ("HOUR", Unit::Hour),
-            ("DAY", Unit::Day),
-        ];
-        let written = unit.to_string().to_uppercase();
-        let unit = units.iter().find(|(known, _)| *known == written);
-        let length = unit.and_then(|(_, unit)| unit.millis()).ok_or_else(|| {
-            SqlError::new(format!("{name} has the units SECOND, MINUTE, HOUR and DAY"))
-        })?;
-        let (one, other) = (self.bind(one)?, argument(self.bind(other)?, ArgumentKind::Time)?);
-        if name == "TIMESTAMPDIFF" {
-            let values = vec![other, argument(one, ArgumentKind::Time)?];
-            let millis = Expression::call(&number::SUBTRACT, values, Type::BigInt);
-            return Ok(Expression::call(
-                &number::DIVIDE,
-                vec![millis, long(length)],
-                Type::Integer,
-            ));
-        }
-        let count = convert(argument(one, ArgumentKind::Whole)?, &Type::BigInt);
-        let millis = Expression::call(&number::MULTIPLY, vec![count, long(length)], Type::BigInt);
-        let kind = match other.kind {
-            Type::Date if written != "DAY" => Type::Timestamp,
-            ref kind => kind.clone(),
-        };
-        Ok(Expression::call(&number::ADD, vec![other, millis], kind))
-    }
+fn time_of_text(text: Expression) -> Expression {
+    Expression::call(&flink::READ_LENIENTLY, vec![text, text_literal(SQL_PATTERN)], Type::Timestamp)
+}
+
+fn text_of_time(time: Expression, pattern: Option<&Expression>) -> Result<Expression, SqlError> {
+    Ok(Expression::call(&datetime::WRITE_DATE, vec![old_pattern(pattern)?, time], STRING))
 }
 
 /// Checks a constant pattern of `DateTimeFormatter`.

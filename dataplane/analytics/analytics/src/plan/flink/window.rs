@@ -74,7 +74,9 @@ impl Catalog {
         part.sources = scope.sources;
         // The time of earlier windows is an ordinary column now.
         for column in part.sources.iter_mut().flat_map(|source| &mut source.columns) {
-            column.role = ColumnRole::Value;
+            if column.role != ColumnRole::OtherTime {
+                column.role = ColumnRole::Value;
+            }
             let is_replaced = COLUMNS.iter().any(|(name, ..)| *name == column.column.name);
             column.column.is_hidden |= is_replaced;
             if is_replaced {
@@ -172,9 +174,20 @@ pub(super) fn check_time(value: &Expression, scope: &Scope) -> Result<(), SqlErr
     if [ColumnRole::Time, ColumnRole::WindowTime].contains(&role) {
         return Ok(());
     }
+    if role == ColumnRole::OtherTime {
+        return Err(mixed_times());
+    }
     Err(SqlError::new("a column with the event time is needed here").hint(
         "Declare the event time in CREATE TABLE: WATERMARK FOR time AS time - INTERVAL '5' SECOND. Results of windows have window_time",
     ))
+}
+
+pub(super) fn mixed_times() -> SqlError {
+    SqlError::new(
+        "the queries for one table use both the event time and PROCTIME() for windows or joins",
+    )
+    .hint("Use one of the two, or write the results of one kind to a table of their own")
+    .of_time_mode()
 }
 
 /// The position of the first column with a role.
@@ -197,17 +210,13 @@ pub(super) fn late_rows(sources: &[ScopeSource]) -> LateRows {
         source.columns.iter().enumerate().map(|(at, it)| (source.first + at, it))
     });
     let is_shown = |it: &ScopeColumn| !it.column.is_hidden && !it.is_merged;
-    let shown = all.filter(|(_, it)| is_shown(it) && !is_of_window(it.role));
+    let shown = all.filter(|(_, it)| is_shown(it) && !it.role.is_of_window());
     let (positions, columns) = shown.map(|(at, it)| (at, it.column.clone())).unzip();
     LateRows {
         relation: Relation { name: String::new(), columns },
         positions,
         is_last: with_role(sources, ColumnRole::IsLastWindow),
     }
-}
-
-fn is_of_window(role: ColumnRole) -> bool {
-    !matches!(role, ColumnRole::Value | ColumnRole::Time)
 }
 
 /// The error for rows that would never be complete.

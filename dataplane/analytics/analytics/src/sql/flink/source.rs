@@ -55,11 +55,18 @@ impl Code {
         Ok(Source::Matches(Box::new(self.match_recognize(source)?)))
     }
 
+    pub(super) fn refuse_values(&self) -> Result<(), SqlError> {
+        match self.peek_word("VALUES") {
+            true => Err(SqlError::new("VALUES is not supported").at(self.span()).hint(
+                "Write the rows to the stream as records, or list them in referenceDataSources",
+            )),
+            false => Ok(()),
+        }
+    }
+
     fn table_or_query(&mut self) -> Result<Source, SqlError> {
         if self.take(&Token::LParen) {
-            if self.peek_word("VALUES") {
-                return Err(SqlError::new("VALUES is not supported").at(self.span()));
-            }
+            self.refuse_values()?;
             let query = self.query()?;
             self.expect(&Token::RParen)?;
             return Ok(Source::Query { query, alias: self.alias()? });
@@ -73,7 +80,7 @@ impl Code {
         if is_wrapped {
             self.expect(&Token::LParen)?;
         }
-        let name = self.name("the name of a table")?;
+        let name = self.table_name("the name of a table")?;
         if is_wrapped || self.parser.peek_token_ref().token == Token::LParen {
             let mut source = self.windowed_source(name)?;
             if is_wrapped {
@@ -82,6 +89,7 @@ impl Code {
             source.alias = self.alias()?;
             return Ok(Source::Windows(Box::new(source)));
         }
+        self.record_use(&name)?;
         if self.take_words(&["FOR", "SYSTEM_TIME", "AS", "OF"]) {
             // A reference table has only its current rows.
             self.expression()?;
@@ -162,7 +170,7 @@ impl Code {
 
     /// True for `(word`.
     pub(in crate::sql) fn peek_word_after_parenthesis(&self, word: &str) -> bool {
-        crate::sql::dialect::is_word(&self.parser.peek_nth_token_ref(1).token, word)
+        crate::sql::syntax::is_word(&self.parser.peek_nth_token_ref(1).token, word)
     }
 }
 

@@ -1,0 +1,109 @@
+//! Weeks, months and time zones.
+
+use jiff::Timestamp;
+use jiff::tz::{Offset, TimeZone};
+use model::calendar::days_in_month;
+
+use super::strict_functions;
+use crate::expression::{Fault, quoted};
+use crate::time::{DAY_MILLIS, Parts, time_of_day};
+
+/// Abbreviations that Java accepts, and that the time zone database lacks.
+const ABBREVIATIONS: [(&str, &str); 4] = [
+    ("CST", "America/Chicago"),
+    ("IST", "Asia/Kolkata"),
+    ("JST", "Asia/Tokyo"),
+    ("PST", "America/Los_Angeles"),
+];
+
+strict_functions! {
+    /// From 1 for Sunday.
+    DAYOFWEEK(time: longs) -> collect_longs Some((days_since_monday(time) + 1) % 7 + 1);
+    /// From 1 for Monday.
+    ISODOW(time: longs) -> collect_longs Some(days_since_monday(time) + 1);
+    DAYOFYEAR(time: longs) -> collect_longs Some(day_of_year(time)?);
+    WEEK(time: longs) -> collect_longs Some((day_of_year(thursday(time))? - 1) / 7 + 1);
+    ISOYEAR(time: longs) -> collect_longs Some(Parts::of(thursday(time)).year);
+    DECADE(time: longs) -> collect_longs Some(Parts::of(time).year / 10);
+    CENTURY(time: longs) -> collect_longs Some((Parts::of(time).year + 99) / 100);
+    MILLENNIUM(time: longs) -> collect_longs Some((Parts::of(time).year + 999) / 1_000);
+    /// The last Sunday, at midnight.
+    START_OF_WEEK(time: longs) -> collect_longs {
+        Some(time.saturating_sub(time_of_day(time) + (days_since_monday(time) + 1) % 7 * DAY_MILLIS))
+    };
+    /// The start of a period of this number of months. One period begins in the January of `first_year`.
+    START_OF_MONTHS(time: longs, months: longs, first_year: longs) -> collect_longs {
+        let Parts { year, month, .. } = Parts::of(time);
+        let month = month - ((year - first_year) * 12 + month - 1).rem_euclid(months);
+        Some(Parts { year, month, ..Parts::START }.millis().ok_or_else(out_of_range)?)
+    };
+    ADD_MONTHS(time: longs, months: longs) -> collect_longs Some(add_months(time, months)?);
+    /// The largest number of months that can be added to `from` without passing `to`, or the negative of the reverse.
+    MONTHS_BETWEEN(from: longs, to: longs) -> collect_longs {
+        let (earlier, later) = (Parts::of(from.min(to)), Parts::of(from.max(to)));
+        let months = (later.year - earlier.year) * 12 + later.month - earlier.month;
+        let months = months - i64::from(from.max(to) < add_months(from.min(to), months)?);
+        Some(if from <= to { months } else { -months })
+    };
+    /// The time on a clock in one zone, when a clock in another one shows `time`.
+    CONVERT_TZ(time: longs, from: texts, to: texts) -> collect_longs {
+        let (from, to) = (find_zone(from)?, find_zone(to)?);
+        let local = Offset::UTC.to_datetime(Timestamp::from_millisecond(time).map_err(|_| out_of_range())?);
+        // In the hour that a change of the clocks repeats, Java takes the second one.
+        let instant = from.to_ambiguous_timestamp(local).later().map_err(|_| out_of_range())?;
+        Some(instant.as_millisecond() + 1_000 * i64::from(to.to_offset(instant).seconds()))
+    };
+}
+
+fn out_of_range() -> Fault {
+    Fault::new("the time is out of range")
+}
+
+fn days_since_monday(time: i64) -> i64 {
+    // 1970 began on a Thursday.
+    (time.div_euclid(DAY_MILLIS) + 3).rem_euclid(7)
+}
+
+/// In ISO 8601, a week belongs to the year of its Thursday.
+fn thursday(time: i64) -> i64 {
+    time.saturating_add((3 - days_since_monday(time)) * DAY_MILLIS)
+}
+
+fn day_of_year(time: i64) -> Result<i64, Fault> {
+    let start = Parts { year: Parts::of(time).year, ..Parts::START }.millis();
+    Ok((time - start.ok_or_else(out_of_range)?) / DAY_MILLIS + 1)
+}
+
+/// A day that the new month lacks becomes its last one.
+fn add_months(time: i64, months: i64) -> Result<i64, Fault> {
+    let parts = Parts::of(time);
+    let first = Parts { month: parts.month.saturating_add(months), day: 1, ..parts }.millis();
+    let first = Parts::of(first.ok_or_else(out_of_range)?);
+    let day = parts.day.min(days_in_month(first.year, first.month));
+    Parts { day, ..first }.millis().ok_or_else(out_of_range)
+}
+
+/// Finds a zone by one of Java's names. Flink takes an unknown name for UTC, which hides mistakes.
+pub(crate) fn find_zone(name: &str) -> Result<TimeZone, Fault> {
+    let full =
+        ABBREVIATIONS.iter().find(|(short, _)| *short == name).map_or(name, |(_, full)| full);
+    let named = || TimeZone::get(full).ok().filter(|zone| zone.iana_name() == Some(full));
+    name.strip_prefix("GMT").and_then(fixed_zone).or_else(named).ok_or_else(|| {
+        Fault::new(format!(
+            "{} is not a time zone such as Europe/Berlin or GMT+08:00",
+            quoted(name)
+        ))
+    })
+}
+
+/// Reads `+8`, `+0800` or `-03:30`.
+fn fixed_zone(offset: &str) -> Option<TimeZone> {
+    let digits = offset.strip_prefix(['+', '-'])?;
+    let at_end = || digits.split_at_checked(digits.len().checked_sub(2).filter(|at| 0 < *at)?);
+    let (hours, minutes) = digits.split_once(':').or_else(at_end).unwrap_or((digits, "0"));
+    let (hours, minutes) = (hours.parse::<u8>().ok()?, minutes.parse::<u8>().ok()?);
+    let seconds =
+        (hours < 24 && minutes < 60).then(|| 3_600 * i32::from(hours) + 60 * i32::from(minutes))?;
+    let seconds = if offset.starts_with('-') { -seconds } else { seconds };
+    Offset::from_seconds(seconds).ok().map(TimeZone::fixed)
+}
