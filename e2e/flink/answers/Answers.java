@@ -7,6 +7,7 @@ import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import org.apache.flink.configuration.Configuration;
 import org.apache.flink.shaded.jackson2.com.fasterxml.jackson.databind.JsonNode;
@@ -47,7 +48,7 @@ public final class Answers {
         List<String> records = new ArrayList<>();
         query.get("records").forEach(record -> records.add(record.asText()));
         Records.INPUTS.put(number, records);
-        Records.RESULTS.put(number, new ArrayList<>());
+        Records.RESULTS.put(number, new CopyOnWriteArrayList<>());
         String table = "CREATE TEMPORARY TABLE %s (%s) WITH ('connector' = 'records', 'query' = '" + number + "', %s)";
         tables.dropTemporaryTable("given");
         tables.dropTemporaryTable("found");
@@ -57,6 +58,7 @@ public final class Answers {
         if (columns.isEmpty()) {
             columns = tables.sqlQuery(select).getResolvedSchema().getColumns().stream()
                     .map(it -> "`" + it.getName() + "` " + it.getDataType().nullable())
+                    .map(it -> it.replace(" *ROWTIME*", ""))
                     .collect(Collectors.joining(", "));
         }
         tables.executeSql(table.formatted("found", columns, query.get("write").asText()));

@@ -93,7 +93,7 @@ public final class Records implements DynamicTableSourceFactory, DynamicTableSin
 
             @Override
             public ChangelogMode getChangelogMode(ChangelogMode requested) {
-                return ChangelogMode.insertOnly();
+                return format.getChangelogMode();
             }
 
             @Override

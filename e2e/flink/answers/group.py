@@ -6,6 +6,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 
 JSON, CSV = "'format' = 'json'", "'format' = 'csv'"
+# Only the final table of the results is compared.
+CHANGES = "'format' = 'debezium-json'"
 Value = str | float | bool | None
 
 

@@ -11,12 +11,13 @@ import re
 import subprocess
 import sys
 import tempfile
+from collections import Counter
 from collections.abc import Iterator
 from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
-from e2e.flink.answers.group import Group
+from e2e.flink.answers.group import CHANGES, Group
 from e2e.flink.answers.queries import groups
 
 HERE = Path(__file__).resolve().parent
@@ -47,6 +48,17 @@ def shortened(records: list[str] | None) -> str | None:
     return "\n".join(sorted(re.sub(r'^\{"x":(.*)\}$', r"\1", record) for record in records))
 
 
+def final_table(results: list[list[str]]) -> str:
+    """The rows that remain after all events of debezium-json."""
+    rows: Counter[str] = Counter()
+    for event in (event for events in results for event in events):
+        if event.endswith('"c"}'):
+            rows[event.removeprefix('{"before":null,"after":').removesuffix(',"op":"c"}')] += 1
+        else:
+            rows[event.removeprefix('{"before":').removesuffix(',"after":null,"op":"d"}')] -= 1
+    return "\n".join(sorted(rows.elements()))
+
+
 def lines(all_groups: list[Group]) -> Iterator[dict[str, Any]]:
     """The options, and then each group followed by its queries."""
     found = ask_flink([{**asdict(group), "select": select} for group in all_groups for select in group.queries])
@@ -57,6 +69,8 @@ def lines(all_groups: list[Group]) -> Iterator[dict[str, Any]]:
         for select, answer in zip(group.queries, answers, strict=False):
             if "refusal" in answer:
                 print(f"Flink refuses {select}: {answer['refusal'].splitlines()[0][:200]}", file=sys.stderr)
+            elif group.write == CHANGES:
+                yield {"select": select, "result": answer["result"], "answers": [final_table(answer["results"])]}
             else:
                 yield {"select": select, "result": answer["result"], "answers": list(map(shortened, answer["results"]))}
 

@@ -1,12 +1,16 @@
 //! Applications in Flink SQL on the shards of a running server.
 
+use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use aws_sdk_kinesis::primitives::Blob;
 use aws_sdk_kinesis::types::{PutRecordsRequestEntry, ShardIteratorType};
 use e2e::{Leat, Start};
+use rand::RngExt;
+use serde_json::{Value, json};
 
 use crate::clients::rust_sdk;
+use crate::process::read_all;
 
 const RESOURCES: &str = "
 {apiVersion: leat.dev/v1alpha1, kind: Stream, metadata: {name: taps}, spec: {shardCount: 4}}
@@ -76,5 +80,77 @@ async fn events_that_are_written_in_order_to_four_shards_are_all_counted() {
     for (minute, record) in records.iter().enumerate() {
         assert_eq!(String::from_utf8_lossy(record.data.as_ref()), format!("60;{minute}"));
         assert_eq!(record.partition_key(), Some(&*format!("{minute}/60")));
+    }
+}
+
+const TOTALS: &str = "
+{apiVersion: leat.dev/v1alpha1, kind: Stream, metadata: {name: sales}, spec: {shardCount: 2}}
+---
+{apiVersion: leat.dev/v1alpha1, kind: Stream, metadata: {name: totals}, spec: {shardCount: 3}}
+---
+apiVersion: leat.dev/v1alpha1
+kind: AnalyticsApp
+metadata: {name: totals}
+spec:
+  runtime: SQL
+  checkpointing: {intervalSeconds: 1, minPauseSeconds: 0}
+  sql:
+    dialect: Flink
+    code: |
+      CREATE TABLE sales (shop STRING, amount BIGINT)
+        WITH ('connector' = 'kinesis', 'stream' = 'sales', 'format' = 'csv', 'scan.stream.initpos' = 'TRIM_HORIZON');
+      CREATE TABLE totals (shop STRING, total BIGINT) WITH ('connector' = 'kinesis', 'stream' = 'totals', 'format' = 'debezium-json');
+      INSERT INTO totals SELECT NULLIF(shop, 's0'), SUM(amount) FROM sales GROUP BY NULLIF(shop, 's0');
+";
+
+/// The row of each shop after all events. Each event must fit the row before it.
+fn apply_events(events: &[String]) -> BTreeMap<String, Value> {
+    let mut table = BTreeMap::new();
+    for event in events {
+        let event: Value = serde_json::from_str(event).unwrap();
+        let before = match event["op"].as_str() {
+            Some("c") => table.insert(event["after"]["shop"].to_string(), event["after"].clone()),
+            _ => table.remove(&event["before"]["shop"].to_string()),
+        };
+        assert_eq!(before.unwrap_or_default(), event["before"], "{event}");
+    }
+    table
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn running_totals_are_right_after_kills() {
+    let directory = tempfile::tempdir().unwrap();
+    let manifest = directory.path().join("totals.yaml");
+    std::fs::write(&manifest, TOTALS).unwrap();
+    let start = Start::on(&directory.path().join("data")).with(&["-f", manifest.to_str().unwrap()]);
+    let (mut random, mut totals) = (e2e::seeded_rng(5), BTreeMap::<String, i64>::new());
+    for _ in 0..e2e::repetitions(3, 50) {
+        let leat = Leat::start(&start).unwrap();
+        let client = rust_sdk(&leat.endpoint());
+        let end = Instant::now() + Duration::from_millis(random.random_range(100..1_500));
+        while Instant::now() < end {
+            let (shop, amount) =
+                (format!("s{}", random.random_range(0..9)), random.random_range(1..100));
+            let put = client.put_record().stream_name("sales").partition_key(amount.to_string());
+            put.data(Blob::new(format!("{shop},{amount}"))).send().await.unwrap();
+            *totals.entry(shop).or_default() += amount;
+        }
+        leat.kill();
+    }
+    let row = |(shop, total): (String, i64)| {
+        let shop = json!(Some(shop).filter(|shop| shop != "s0"));
+        (shop.to_string(), json!({"shop": shop, "total": total}))
+    };
+    let want: BTreeMap<String, Value> = totals.into_iter().map(row).collect();
+    let leat = Leat::start(&start).unwrap();
+    let (client, deadline) =
+        (rust_sdk(&leat.endpoint()), Instant::now() + Duration::from_secs(120));
+    loop {
+        let found = apply_events(&read_all(&client, "totals").await);
+        if found == want {
+            break;
+        }
+        assert!(Instant::now() < deadline, "{found:?} is not {want:?}\n{}", leat.log());
+        tokio::time::sleep(Duration::from_millis(100)).await;
     }
 }

@@ -335,6 +335,28 @@ outputs: [{name: pages, deliveryStream: {name: lake}}, {name: error_stream, stre
 "#;
 
     #[test]
+    fn only_a_changelog_takes_results_that_change() {
+        let app = |yaml: &str| {
+            let planned = App::new(&serde_yaml::from_str(yaml).unwrap(), UnixMillis(0));
+            planned.map_err(|errors| errors.to_string())
+        };
+        let plain = FLINK.replace(
+            "SELECT page FROM clicks",
+            "SELECT page FROM clicks GROUP BY page HAVING COUNT(*) < 9",
+        );
+        assert!(app(&plain).err().unwrap().contains("the output can only append"));
+        let changelog = plain.replace(
+            "pages (page STRING)",
+            "pages (page STRING) WITH ('format' = 'debezium-json')",
+        );
+        let output = app(&changelog).unwrap().outputs.remove(0);
+        assert!(matches!(output.key, PartitionKey::Columns { positions, .. } if positions == [0]));
+        let function = "lambda: {functionArn: 'arn:aws:lambda:us-east-1:000000000000:function:f'}";
+        let refused = app(&changelog.replace("deliveryStream: {name: lake}", function));
+        assert!(refused.err().unwrap().contains("in any order"));
+    }
+
+    #[test]
     fn tables_of_flink_sql_name_their_streams() {
         let app = |yaml: &str| App::new(&serde_yaml::from_str(yaml).unwrap(), UnixMillis(0));
         let planned = app(FLINK).unwrap_or_else(|errors| panic!("{errors:?}"));

@@ -157,6 +157,7 @@ fn records(
         None => relation.records(rows, *format),
     };
     let (all, mut start) = (Bytes::from(all), 0);
+    let has_changes = relation.retractions(rows).is_some();
     let key = |row| match key {
         PartitionKey::Id => None,
         PartitionKey::Fixed => Some(FIXED_KEY.to_owned()),
@@ -175,7 +176,10 @@ fn records(
     };
     let record = |(row, end): (usize, usize)| {
         let data = all.slice(std::mem::replace(&mut start, end)..end);
-        let key = key(row).filter(|key| !key.is_empty());
+        // A row and its retraction need the same key, also if their columns have none.
+        let key = key(row)
+            .filter(|key| !key.is_empty())
+            .or_else(|| has_changes.then(|| FIXED_KEY.to_owned()));
         let number = first.after(row as u64);
         StreamRecord {
             partition_key: key.unwrap_or_else(|| number.id(&data)),

@@ -145,6 +145,15 @@ impl Expression {
         Expression { node: Node::Column(at), kind }
     }
 
+    /// The first columns of the rows, which have these types.
+    pub(crate) fn columns<'a>(kinds: impl IntoIterator<Item = &'a Type>) -> Vec<Expression> {
+        kinds
+            .into_iter()
+            .enumerate()
+            .map(|(at, kind)| Expression::column(at, kind.clone()))
+            .collect()
+    }
+
     pub(crate) fn rowtime() -> Expression {
         Expression { node: Node::Rowtime, kind: Type::Timestamp }
     }

@@ -68,7 +68,30 @@ fn answers_of_leat(planned: &FlinkApplication, records: &[String]) -> Vec<Answer
         texts.sort();
         (refused.is_empty() && progress.errors.is_empty()).then(|| texts.join("\n"))
     };
-    records.iter().map(Some).chain([None]).map(answer).collect()
+    let answers = records.iter().map(Some).chain([None]).map(answer);
+    match sinks[0].writer.is_changelog {
+        true => vec![answers.collect::<Option<Vec<String>>>().map(|texts| final_table(&texts))],
+        false => answers.collect(),
+    }
+}
+
+/// The rows that remain after all events of `debezium-json`. A row that is deleted must have been created.
+fn final_table(events: &[String]) -> String {
+    let mut rows: Vec<&str> = Vec::new();
+    // The events for one record are sorted by their text.
+    let (created, deleted): (Vec<&str>, Vec<&str>) =
+        events.iter().flat_map(|it| it.lines()).partition(|it| it.ends_with(r#""c"}"#));
+    for event in created {
+        let row = event.strip_prefix(r#"{"before":null,"after":"#);
+        rows.push(row.and_then(|it| it.strip_suffix(r#","op":"c"}"#)).unwrap());
+    }
+    for event in deleted {
+        let is_deleted =
+            |row: &&str| event == format!(r#"{{"before":{row},"after":null,"op":"d"}}"#);
+        rows.swap_remove(rows.iter().position(is_deleted).unwrap());
+    }
+    rows.sort_unstable();
+    rows.join("\n")
 }
 
 /// True if two answers differ only in the last digits of their numbers.
@@ -123,6 +146,7 @@ fn reason(
                 && has(record, &["-01 ", "-01\"", "2021-01-03"]),
             "CEIL of a first day",
         ),
+        (select.contains("p.id AS replaced"), "temporal joins"),
         (found == "null" && want.contains("+1705471-09-27"), "TO_DATE without a match"),
         (record.contains("YYYY/") && select.contains("UNIX_TIMESTAMP"), "the year Y"),
         (
@@ -171,7 +195,9 @@ fn results_have_the_bytes_of_flink() {
              INSERT INTO found {select}"
         );
         let options = read.split_once(", ").map_or("", |(_, options)| options);
-        let title = format!("{} ({columns}) {options}", select.replace(" AS x FROM given", ""));
+        // Many queries begin with the same views.
+        let query = select.rsplit_once("n = 1) ").map_or(&*select, |(_, query)| query);
+        let title = format!("{} ({columns}) {options}", query.replace(" AS x FROM given", ""));
         queries += 1;
         let planned = match plan_flink(&code, Vec::new(), 0) {
             Ok(planned) => planned,

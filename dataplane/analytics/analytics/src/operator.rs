@@ -1,4 +1,7 @@
 //! The operators of a running query. Each receives batches of rows, and passes others to the next one.
+//!
+//! An operator whose results change adds a last column, which is true for a *retraction*: a copy of an earlier row that no
+//! longer holds. An update is a retraction followed by the new row.
 
 pub(crate) mod distinct;
 pub(crate) mod distinct_values;
@@ -20,10 +23,14 @@ pub(crate) mod pattern;
 pub(crate) mod project;
 pub(crate) mod rank;
 pub(crate) mod reorder;
+mod row_codec;
+pub(crate) mod running_group;
 pub(crate) mod same_time;
 pub(crate) mod session;
 pub(crate) mod sort;
 pub(crate) mod stagger;
+pub(crate) mod temporal_join;
+pub(crate) mod top_rows;
 mod waiting_events;
 pub(crate) mod watermark;
 pub(crate) mod window;

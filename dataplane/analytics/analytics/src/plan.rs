@@ -47,7 +47,7 @@ pub(crate) use operators::Plan;
 pub use query::RESULT;
 pub(crate) use query::{NamedMembers, QueryPlan, plan_query};
 pub use replay::ReplayStart;
-use scope::{Scope, ScopeSource};
+use scope::{ColumnRole, Scope, ScopeSource};
 
 /// An application that can run.
 #[derive(Debug)]
@@ -69,6 +69,7 @@ pub(crate) struct PlannedPump {
     pub(crate) target: usize,
     /// Returns rows with the columns of the target.
     pub(crate) plan: Plan,
+    changes: Option<flink::WrittenChanges>,
 }
 
 impl Application {
@@ -224,6 +225,8 @@ pub(super) struct Catalog {
     has_event_time: Cell<bool>,
     needs_event_time: Cell<bool>,
     time_mode: Cell<flink::TimeMode>,
+    /// `table.exec.state.ttl`
+    ttl_millis: Option<i64>,
     relations: Vec<Relation>,
     tables: Range<usize>,
     functions: Vec<UserFunction>,
@@ -251,6 +254,7 @@ impl Catalog {
             has_event_time: Cell::new(false),
             needs_event_time: Cell::new(false),
             time_mode: Cell::new(flink::TimeMode::Event),
+            ttl_millis: None,
             relations,
             tables,
             functions: Vec::new(),
@@ -359,7 +363,8 @@ impl Catalog {
             return Err(SqlError::new(message).at(target.span));
         }
         let relation = &self.relations[at];
-        let planned = self.query(query)?;
+        let mut planned = self.query(query)?;
+        let retraction = planned.columns.pop_if(|it| it.role == ColumnRole::IsRetraction);
         let filled: Vec<usize> = match columns {
             None => (0..relation.columns.len()).collect(),
             Some(names) => {
@@ -410,9 +415,14 @@ impl Catalog {
             assign(value, &column.kind, &column.name).map_err(|error| error.at(place))
         };
         let values = relation.columns.iter().enumerate().map(value);
-        let columns = values.collect::<Result<Vec<Expression>, SqlError>>()?;
+        let mut columns = values.collect::<Result<Vec<Expression>, SqlError>>()?;
+        let changes = retraction.map(|it| {
+            columns.push(Expression::column(planned.columns.len(), Type::Boolean));
+            let key = filled.iter().zip(&planned.columns).filter(|(_, it)| it.key_part.is_some());
+            flink::WrittenChanges { clause: it.column.name, key: key.map(|(at, _)| *at).collect() }
+        });
         let plan = Plan::Project { input: Box::new(planned.plan), columns, time: None };
-        Ok(PlannedPump { name: name.text.clone(), target: at, plan })
+        Ok(PlannedPump { name: name.text.clone(), target: at, plan, changes })
     }
 }
 

@@ -1,7 +1,10 @@
 //! Streams and tables with their columns.
 
+use arrow_array::BooleanArray;
+use arrow_array::cast::AsArray;
+
 use crate::expression::convert::shown;
-use crate::rows::Scalar;
+use crate::rows::{Rows, Scalar};
 use crate::types::Type;
 
 /// A column of a stream or a table.
@@ -43,4 +46,14 @@ impl Column {
 pub struct Relation {
     pub name: String,
     pub columns: Vec<Column>,
+}
+
+impl Relation {
+    /// True for each row that retracts an earlier one. `None` for a stream whose rows never change.
+    #[must_use]
+    pub fn retractions<'a>(&self, rows: &'a Rows) -> Option<&'a BooleanArray> {
+        let has_changes =
+            self.columns.last().is_some_and(|it| it.is_hidden && it.kind == Type::Boolean);
+        has_changes.then(|| rows.columns.last())?.map(|flags| flags.as_boolean())
+    }
 }

@@ -177,6 +177,11 @@ pub(crate) enum Source {
     /// `TABLE(TUMBLE(TABLE name, DESCRIPTOR(time), INTERVAL '1' MINUTE))` of Flink SQL
     Windows(Box<flink::WindowedSource>),
     Matches(Box<flink::MatchRecognize>),
+    /// `source FOR SYSTEM_TIME AS OF time` of Flink SQL
+    AsOf {
+        source: Box<Source>,
+        time: Box<Expr>,
+    },
     Join {
         left: Box<Source>,
         right: Box<Source>,
@@ -191,7 +196,7 @@ impl Source {
             Source::Relation { name, .. } => vec![name.text.clone()],
             Source::Query { query, .. } | Source::Function { cursor: query, .. } => query.streams(),
             Source::Join { left, right, .. } => [left.streams(), right.streams()].concat(),
-            Source::Windows(_) | Source::Matches(_) => Vec::new(),
+            Source::Windows(_) | Source::Matches(_) | Source::AsOf { .. } => Vec::new(),
         }
     }
 

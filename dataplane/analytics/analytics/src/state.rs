@@ -25,6 +25,7 @@ mod sorter;
 mod storage;
 mod stored;
 mod table;
+mod time_to_live;
 mod timers;
 
 pub use checkpoint::{Checkpoint, WrittenCheckpoint};
@@ -39,4 +40,5 @@ pub(crate) use storage::{Appender, StateResult};
 pub use storage::{StateError, StateFile, StateFiles, StateStorage};
 pub(crate) use stored::Stored;
 pub(crate) use table::StateValue;
+pub(crate) use time_to_live::TtlState;
 pub(crate) use timers::Timers;

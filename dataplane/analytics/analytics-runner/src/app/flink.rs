@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use analytics::{FlinkApplication, InputSchema, Relation, SinkConnector, TableSource, plan_flink};
+use analytics::{
+    FlinkApplication, InputSchema, Relation, SinkConnector, TableSink, TableSource, plan_flink,
+};
 use model::{StreamName, UnixMillis};
 use resource_rules::SpecError;
 use resources::analytics_app::SqlApp;
@@ -48,6 +50,10 @@ pub(super) fn app(
     for sink in sinks {
         for output in outputs.iter_mut().filter(|output| output.relation.name == sink.name) {
             output.writer = Some(sink.writer.clone());
+            if let Some(clause) = &sink.changing_clause {
+                check_takes_changes(output, &sink, clause)?;
+                output.key = sink.key.clone();
+            }
         }
         let destination = match sink.connector {
             Some(SinkConnector::Stream(name)) => Destination::Stream(name),
@@ -76,4 +82,25 @@ pub(super) fn app(
     }
     let reads_record_ids = reads_record_ids(&sql.code, &outputs);
     Ok(App { application, inputs, outputs, unused_outputs, tables, reads_record_ids })
+}
+
+/// Refuses an output of the resource that cannot take the retractions of its table.
+fn check_takes_changes(
+    output: &AppOutput,
+    sink: &TableSink,
+    clause: &str,
+) -> Result<(), Vec<SpecError>> {
+    let advice = match output.destination {
+        Destination::Function(_) => {
+            "a function can get its records in any order; write to a stream"
+        }
+        _ if !sink.writer.is_changelog => {
+            "the output can only append; write WITH ('format' = 'debezium-json') for the table"
+        }
+        _ => return Ok(()),
+    };
+    Err(vec![error(
+        "spec.sql.outputs",
+        format!("{}: the results of {clause} change, and {advice}", sink.name),
+    )])
 }

@@ -35,11 +35,14 @@ pub(super) fn rows<'a>(
             .columns
             .iter()
             .zip(&rows.columns)
+            .filter(|(it, _)| !it.is_hidden || relation.retractions(rows).is_none())
             .map(|(it, values)| (it.name.clone(), it.kind.clone(), scalar(values, row)))
             .collect(),
     };
-    let found: Vec<FoundRow> =
-        batches.flat_map(|rows| (0..rows.len()).map(move |at| row(rows, at))).collect();
+    let found: Vec<FoundRow> = match final_rows(relation, batches) {
+        Ok(rows) => rows.into_iter().map(|(rows, at)| row(rows, at)).collect(),
+        Err(difference) => return difference,
+    };
     let pairs = match expected.order {
         Order::Exact => in_order(&expected.rows, &found),
         Order::Any => best_match(&expected.rows, &found),
@@ -80,6 +83,31 @@ pub(super) fn rows<'a>(
         let _ = writeln!(out, "  {mark} {left:width$}    {right}");
     }
     out
+}
+
+/// The positions of the rows that were not retracted. The error shows a retraction without its row.
+pub(super) fn final_rows<'a>(
+    relation: &Relation,
+    batches: impl Iterator<Item = &'a Rows>,
+) -> Result<Vec<(&'a Rows, usize)>, String> {
+    let values = |(rows, at): (&Rows, usize)| {
+        let mut texts = rows.texts(relation, at);
+        texts.pop();
+        texts
+    };
+    let mut found = Vec::new();
+    for (rows, at) in batches.flat_map(|rows| (0..rows.len()).map(move |at| (rows, at))) {
+        if relation.retractions(rows).is_none_or(|flags| !flags.value(at)) {
+            found.push((rows, at));
+            continue;
+        }
+        let retracted = values((rows, at));
+        let old = found.iter().position(|row| values(*row) == retracted);
+        found.remove(old.ok_or_else(|| {
+            format!("{}: {retracted:?} is retracted, but does not exist\n", relation.name)
+        })?);
+    }
+    Ok(found)
 }
 
 type Pair<'a> = (Option<&'a ExpectedRow>, Option<&'a FoundRow>, bool);

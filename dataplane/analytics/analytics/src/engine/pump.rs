@@ -14,10 +14,13 @@ use crate::operator::over::Over;
 use crate::operator::pattern::Matcher;
 use crate::operator::project::{Filter, Project};
 use crate::operator::reorder::Reorder;
+use crate::operator::running_group::RunningGroups;
 use crate::operator::same_time::SameTime;
 use crate::operator::session::Sessions;
 use crate::operator::sort::Sort;
 use crate::operator::stagger::Stagger;
+use crate::operator::temporal_join::TemporalJoin;
+use crate::operator::top_rows::TopRows;
 use crate::operator::watermark::{HoldBack, Watermark};
 use crate::operator::window_group::GroupWindows;
 use crate::operator::windows::AssignWindows;
@@ -135,6 +138,11 @@ impl Pump {
             Plan::GroupWindows { settings, .. } => Box::new(GroupWindows::new(settings, storage)),
             Plan::Sessions { settings, .. } => Box::new(Sessions::new(settings, storage)),
             Plan::Matches { pattern, .. } => Box::new(Matcher::new(pattern, storage)),
+            Plan::RunningGroups { keys, calls, ttl_millis, .. } => {
+                Box::new(RunningGroups::new(keys, calls, *ttl_millis, storage))
+            }
+            Plan::TopRows { settings, .. } => Box::new(TopRows::new(settings, storage)),
+            Plan::TemporalJoin { settings, .. } => Box::new(TemporalJoin::new(settings, storage)),
             Plan::Number { numbering, .. } => Box::new(SameTime::new(numbering.clone(), storage)),
         };
         self.operators.push(RunningOperator { measured: MeasuredOperator::new(operator), next });

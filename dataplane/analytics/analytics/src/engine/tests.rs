@@ -146,12 +146,18 @@ fn results_of_flink_sql_do_not_depend_on_steps_spills_or_checkpoints() {
         "SELECT a.k, b.x FROM s a LEFT JOIN s b ON a.k = b.k AND a.id < b.id AND a.ts BETWEEN b.ts - INTERVAL '2' SECOND AND b.ts",
         "SELECT * FROM s MATCH_RECOGNIZE (PARTITION BY k ORDER BY ts MEASURES B.x AS x PATTERN (A B) WITHIN INTERVAL '2' SECOND \
          DEFINE A AS g = 0, B AS g = 1)",
+        "SELECT k, SUM(x) + COUNT(DISTINCT g) FROM s GROUP BY k",
+        "SELECT k, x + n FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY MOD(id, 900) ORDER BY x) AS n FROM s) WHERE n <= 3",
+        "SELECT a.k, b.x FROM s a JOIN s b ON a.k = b.k AND a.id < b.id",
+        "SELECT a.k, b.x FROM s a JOIN last_rows FOR SYSTEM_TIME AS OF a.ts AS b ON a.k = b.k",
     ];
     let insert = |(at, query)| {
         format!("CREATE TABLE t{at} (k STRING, x DOUBLE); INSERT INTO t{at} {query};")
     };
     let mut code = "CREATE TABLE s (id BIGINT, k STRING, g INT, x DOUBLE, ts TIMESTAMP(3), \
-        WATERMARK FOR ts AS ts - INTERVAL '6' SECOND) WITH ('connector' = 'kinesis', 'stream' = 's');".to_owned();
+        WATERMARK FOR ts AS ts - INTERVAL '6' SECOND) WITH ('connector' = 'kinesis', 'stream' = 's'); \
+        SET 'table.exec.state.ttl' = '2 s'; CREATE VIEW last_rows AS \
+        SELECT * FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY k ORDER BY ts DESC) AS n FROM s WHERE g = 0) WHERE n = 1;".to_owned();
     code.extend(queries.iter().enumerate().map(insert));
     let planned = plan_flink(&code, Vec::new(), START).unwrap();
     check(&planned.application, &planned.sources[0].schema);

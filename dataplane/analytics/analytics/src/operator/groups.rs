@@ -139,6 +139,12 @@ impl Grouping {
         merge(&self.aggregators, group, later);
     }
 
+    /// The result of each function for a group.
+    pub(super) fn results(&self, group: &Group) -> Result<Vec<Scalar>, Fault> {
+        let result = |(aggregator, state): (&Aggregator, &State)| aggregator.result(state);
+        group.with_states(|states| self.aggregators.iter().zip(states).map(result).collect())
+    }
+
     /// Returns a row with this time for each group, in the order of the keys.
     pub(super) fn emit_all(
         &self,
@@ -208,6 +214,14 @@ impl<'a> GroupResults<'a> {
         self.keys.push(key.into());
         self.bytes += key.len() + group.heap_bytes();
         true
+    }
+
+    /// Adds a row with results that are known.
+    pub(super) fn add_results(&mut self, key: &[u8], results: Vec<Scalar>, time: i64) {
+        self.bytes += key.len() + results.iter().map(Scalar::heap_bytes).sum::<usize>();
+        self.columns.iter_mut().zip(results).for_each(|(column, result)| column.push(result));
+        self.times.push(time);
+        self.keys.push(key.into());
     }
 
     pub(super) fn is_empty(&self) -> bool {

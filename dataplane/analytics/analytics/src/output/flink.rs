@@ -1,4 +1,4 @@
-//! Writes rows as Flink's formats `json` and `csv` do.
+//! Writes rows as Flink's formats `json`, `csv` and `debezium-json` do.
 
 use std::io::Write;
 
@@ -28,6 +28,8 @@ pub struct TableWriter {
     pub(crate) members: Vec<Member>,
     /// Flink writes no line break after a CSV record. Destinations that join records to files need one.
     pub(crate) ends_lines: bool,
+    /// True for `debezium-json`, in which a record creates or deletes a row.
+    pub is_changelog: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -129,8 +131,16 @@ impl TableWriter {
         let writer = BatchWriter { options: &self.options, format, nulls, columns, is_plain };
         let names: usize = relation.columns.iter().map(|column| column.name.len() + 8).sum();
         let mut out = Vec::with_capacity(rows.bytes() + rows.len() * names + SHORT_BYTES);
+        let retractions = relation.retractions(rows);
         let ends = (0..rows.len()).map(|row| {
             match format {
+                _ if self.is_changelog => {
+                    let is_retraction = retractions.is_some_and(|flags| flags.value(row));
+                    let (start, end) = change_around_row(is_retraction, self.options.omits_nulls);
+                    out.extend_from_slice(start.as_bytes());
+                    writer.write_object(&self.members, row, &mut out);
+                    out.extend_from_slice(end.as_bytes());
+                }
                 OutputFormat::Json => writer.write_object(&self.members, row, &mut out),
                 OutputFormat::Csv => {
                     writer.write_line(&self.members, row, &mut out);
@@ -141,6 +151,16 @@ impl TableWriter {
         });
         let ends = ends.collect();
         (out, ends)
+    }
+}
+
+/// The text of a Debezium event before and after its row.
+fn change_around_row(is_retraction: bool, omits_nulls: bool) -> (&'static str, &'static str) {
+    match (is_retraction, omits_nulls) {
+        (false, false) => (r#"{"before":null,"after":"#, r#","op":"c"}"#),
+        (false, true) => (r#"{"after":"#, r#","op":"c"}"#),
+        (true, false) => (r#"{"before":"#, r#","after":null,"op":"d"}"#),
+        (true, true) => (r#"{"before":"#, r#","op":"d"}"#),
     }
 }
 

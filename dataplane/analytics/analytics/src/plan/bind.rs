@@ -31,8 +31,8 @@ use crate::types::{Type, Unit};
 pub(super) struct FlinkWindows {
     /// The event time by which `OVER` orders rows.
     pub(super) time: Option<Expression>,
-    /// `ROW_NUMBER` within a window, and the end of the window.
-    pub(super) numbering: Option<(Numbering, Expression)>,
+    /// `ROW_NUMBER` in any order, and the end of its window if it has one.
+    pub(super) numbering: Option<(Numbering, Option<Expression>)>,
     /// The position of the columns that an old window function in GROUP BY adds.
     pub(super) group_window: Option<usize>,
     /// Within `MATCH_RECOGNIZE`: the calls of `FIRST` and `LAST`, which take the place of window functions.

@@ -83,6 +83,15 @@ impl Application {
             Plan::Matches { pattern, .. } => {
                 format!("match a pattern of {}", count(pattern.variables.len(), "variable"))
             }
+            Plan::RunningGroups { keys, calls, .. } => format!(
+                "group by {} and update the results, {}",
+                count(keys.len(), "key"),
+                count(calls.len(), "aggregate")
+            ),
+            Plan::TopRows { settings, .. } => {
+                format!("keep and update the top {}", count(settings.count.unwrap_or(0), "row"))
+            }
+            Plan::TemporalJoin { .. } => "add the version at the time of each row".to_owned(),
             Plan::Number { numbering, .. } => match numbering.number_max {
                 Some(count) => format!("number the rows of each window, up to {count}"),
                 None => "number the rows of each window".to_owned(),

@@ -8,6 +8,7 @@ mod arithmetic;
 mod calendar;
 mod call;
 mod cast;
+mod changes;
 mod function;
 mod join;
 mod json;
@@ -16,6 +17,7 @@ mod options;
 mod pattern;
 mod select;
 mod table;
+mod temporal_join;
 #[cfg(test)]
 mod tests;
 mod time;
@@ -35,6 +37,7 @@ use super::{Application, Catalog, PlannedPump, on_large_stack};
 use crate::relation::{Column, Relation};
 pub(super) use calendar::{add_months, months_of};
 pub(super) use cast::{converted, is_cast_for_column};
+pub(super) use changes::{WrittenChanges, check_no_changes};
 use options::{Settings, TableOptions};
 pub(super) use table::Scan;
 
@@ -66,6 +69,8 @@ pub struct TableSink {
     pub key: PartitionKey,
     pub format: OutputFormat,
     pub writer: TableWriter,
+    /// The clause whose results change, if the table gets retractions.
+    pub changing_clause: Option<String>,
 }
 
 /// The partition key of a result.
@@ -118,14 +123,23 @@ fn plan_here(code: &str, tables: Vec<Relation>, now: i64) -> Result<FlinkApplica
     let mut named = Vec::new();
     script.inserts.iter().for_each(|insert| insert.query.tables(&mut named));
     let (mut sources, mut sinks) = (Vec::new(), Vec::new());
-    let (mut read, mut written) = (Vec::new(), Vec::new());
+    let (mut read, mut written, mut primary_keys) = (Vec::new(), Vec::new(), Vec::new());
     for table in &script.tables {
         let name = &table.name;
         if targets.contains(&*name.text) {
             let (sink, relation) =
                 table::sink(table, &TableOptions::new(table, &mut notes)?, &settings)?;
+            let is_key = |at: &usize| {
+                table.primary_key.iter().any(|it| it.text == relation.columns[*at].name)
+            };
+            primary_keys.push((0..relation.columns.len()).filter(is_key).collect::<Vec<usize>>());
             written.push(relation);
             sinks.push(sink);
+        } else if tables.iter().any(|it| it.name == name.text) && !table::has_stream(table) {
+            notes.push(format!(
+                "the table {} has the columns and rows of its reference table",
+                name.text
+            ));
         } else if named.contains(&&*name.text) {
             let options = TableOptions::new(table, &mut notes)?;
             let source = table::source(table, &options, &mut notes)?;
@@ -139,6 +153,7 @@ fn plan_here(code: &str, tables: Vec<Relation>, now: i64) -> Result<FlinkApplica
     let relations = [relations, tables, written].concat();
     let mut catalog = Catalog {
         fits_texts: settings.fits_texts,
+        ttl_millis: settings.ttl_millis,
         warnings: RefCell::new(notes),
         ..Catalog::new(Dialect::Flink, relations, table_places.clone(), now)
     };
@@ -152,7 +167,13 @@ fn plan_here(code: &str, tables: Vec<Relation>, now: i64) -> Result<FlinkApplica
     for target in targets {
         let inserts = script.inserts.iter().filter(|insert| insert.target.text == target);
         let inserts: Vec<&Insert> = inserts.collect();
-        pumps.extend(catalog.pumps(&inserts, first_own)?);
+        let mut own = catalog.pumps(&inserts, first_own)?;
+        // The tables that are written come last, in the order of the sinks.
+        let (at, place) = (own[0].target, inserts[0].target.span);
+        let (sink, key) = (&mut sinks[at - first_own], primary_keys[at - first_own].clone());
+        changes::connect(sink, &mut catalog.relations[at], &mut own, key)
+            .map_err(|error| error.at(place))?;
+        pumps.extend(own);
     }
     if pumps.is_empty() {
         return Err(SqlError::new("the code writes to no table").hint("Add INSERT INTO … SELECT …"));
@@ -182,6 +203,13 @@ impl Catalog {
         Err(errors.swap_remove(1))
     }
 
+    /// True if the times of the rows follow a watermark.
+    fn is_by_event_time(&self) -> bool {
+        self.has_event_time.get()
+            && self.time_mode.get() != TimeMode::Arrival
+            && self.scans.iter().any(Scan::has_watermark)
+    }
+
     fn pumps_in_mode(
         &self,
         inserts: &[&Insert],
@@ -197,6 +225,7 @@ impl Catalog {
         };
         self.needs_event_time.set(false);
         let pumps = plan(false)?;
+        pumps.iter().try_for_each(|pump| top::check_limits(&pump.plan))?;
         // Queries that only change single rows do not wait for others. All rows of a table are in the order of the same time.
         if self.needs_event_time.get() { plan(true) } else { Ok(pumps) }
     }

@@ -14,6 +14,8 @@ use crate::operator::over::{Frame, WindowCall};
 use crate::operator::pattern::RowPattern;
 use crate::operator::rank::Ranking;
 use crate::operator::session::SessionSettings;
+use crate::operator::temporal_join::TemporalSettings;
+use crate::operator::top_rows::TopSettings;
 use crate::operator::watermark::WatermarkSettings;
 use crate::operator::window_group::WindowGroups;
 use crate::operator::windows::Windows;
@@ -148,6 +150,21 @@ pub(crate) enum Plan {
         /// The position of the numbers.
         column: usize,
     },
+    /// Groups without a window, whose results change.
+    RunningGroups {
+        input: Box<Plan>,
+        keys: Vec<Expression>,
+        calls: Vec<AggregateCall>,
+        ttl_millis: Option<i64>,
+    },
+    TopRows {
+        input: Box<Plan>,
+        settings: TopSettings,
+    },
+    TemporalJoin {
+        input: Box<Plan>,
+        settings: TemporalSettings,
+    },
 }
 
 impl Plan {
@@ -178,6 +195,9 @@ impl Plan {
             | Plan::GroupWindows { input, .. }
             | Plan::Sessions { input, .. }
             | Plan::Matches { input, .. }
+            | Plan::RunningGroups { input, .. }
+            | Plan::TopRows { input, .. }
+            | Plan::TemporalJoin { input, .. }
             | Plan::Number { input, .. } => vec![input],
         }
     }

@@ -96,7 +96,7 @@ pub(crate) fn plan_query(
     }
     let Catalog { dialect, mut relations, tables, warnings, single, .. } = catalog;
     relations.push(result(columns, written.has_quotes));
-    let pumps = vec![PlannedPump { name: RESULT.to_owned(), target: count, plan }];
+    let pumps = vec![PlannedPump { name: RESULT.to_owned(), target: count, plan, changes: None }];
     Ok(QueryPlan {
         application: Application { dialect, relations, tables, pumps, warnings: warnings.take() },
         used_members: (0..count).map(|at| single.used_members(at)).collect::<Result<_, _>>()?,

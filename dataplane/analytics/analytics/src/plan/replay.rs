@@ -95,6 +95,9 @@ impl Plan {
             | Plan::Sessions { .. }
             | Plan::Matches { .. }
             | Plan::Number { .. }
+            | Plan::RunningGroups { .. }
+            | Plan::TopRows { .. }
+            | Plan::TemporalJoin { .. }
             | Plan::Project { .. }
             | Plan::GroupAll { .. }
             | Plan::Stagger { .. }

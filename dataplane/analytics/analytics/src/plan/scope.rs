@@ -45,8 +45,17 @@ pub(super) struct ScopeColumn {
     /// The value of the column that a join made of this one and an equal one, if it can differ from this one.
     pub(super) merged: Option<Expression>,
     pub(super) role: ColumnRole,
+    /// In Flink SQL: the place of the column in the key of a table, or of results that change.
+    pub(super) key_part: Option<KeyPart>,
     /// In a single query: the member of the records that the column has.
     pub(super) member: Option<Rc<ScopeMember>>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct KeyPart {
+    pub(super) position: usize,
+    /// The number of parts of the key.
+    pub(super) count: usize,
 }
 
 #[derive(Debug)]
@@ -79,11 +88,14 @@ pub(super) enum ColumnRole {
     WindowTime,
     /// Hidden, and false for the windows of a row before its last one.
     IsLastWindow,
+    /// Hidden, and true for a row that retracts an earlier one. Its name is that of the clause whose results change.
+    IsRetraction,
 }
 
 impl ColumnRole {
     pub(super) fn is_of_window(self) -> bool {
-        !matches!(self, ColumnRole::Value | ColumnRole::Time | ColumnRole::OtherTime)
+        use ColumnRole::{IsLastWindow, WindowEnd, WindowStart, WindowTime};
+        matches!(self, WindowStart | WindowEnd | WindowTime | IsLastWindow)
     }
 }
 
@@ -96,6 +108,7 @@ impl From<Column> for ScopeColumn {
             is_merged: false,
             merged: None,
             role: ColumnRole::Value,
+            key_part: None,
             member: None,
         }
     }
@@ -147,7 +160,7 @@ impl Scope {
         self.at(at).map_or(ColumnRole::Value, |it| it.role)
     }
 
-    fn at(&self, at: usize) -> Option<&ScopeColumn> {
+    pub(super) fn at(&self, at: usize) -> Option<&ScopeColumn> {
         let source = self.sources.iter().rev().find(|source| source.first <= at)?;
         source.columns.get(at - source.first)
     }
@@ -268,6 +281,8 @@ impl Scope {
             }
             (None, _) => {
                 let columns = self.sources.iter().flat_map(|source| &source.columns);
+                let columns =
+                    columns.filter(|it| self.dialect != Dialect::Flink || !it.column.is_hidden);
                 let names: Vec<&str> = columns.map(|it| it.column.name.as_str()).collect();
                 let error = SqlError::new(format!("there is no column {name}"));
                 let error = hint_of_case(error, name, names.iter().copied(), self.dialect);

@@ -6,6 +6,7 @@ use arrow_schema::SortOptions;
 use sqlparser::ast::{Expr, Ident, OrderByExpr, OrderBySort, Value, ValueWithSpan};
 
 use super::bind::{Binder, start};
+use super::flink::check_no_changes;
 use super::monotonic::is_monotonic;
 use super::operation::convert;
 use super::scope::{ColumnRole, Scope, ScopeColumn, ScopeMember};
@@ -47,6 +48,7 @@ impl Catalog {
         };
         let inputs = queries.iter().map(|query| self.query(query));
         let inputs = inputs.collect::<Result<Vec<Planned>, SqlError>>()?;
+        inputs.iter().try_for_each(|input| check_no_changes(&input.columns, "UNION ALL"))?;
         let names: Vec<String> =
             inputs[0].columns.iter().map(|it| it.column.name.clone()).collect();
         if inputs.iter().any(|input| input.columns.len() != names.len()) {
@@ -263,6 +265,7 @@ impl Catalog {
                 is_merged: false,
                 merged: None,
                 role: ColumnRole::Value,
+                key_part: None,
                 member,
             },
         );
@@ -526,6 +529,9 @@ pub(super) fn grouped_value(
             let error = SqlError::new(message);
             Err(match value.node {
                 Node::Rowtime => error.hint("ROWTIME without a source is the end of the window"),
+                _ if name == "CURRENT_TIMESTAMP" => {
+                    error.hint("MAX(CURRENT_TIMESTAMP) is the arrival of the group's last row")
+                }
                 _ => error,
             })
         }

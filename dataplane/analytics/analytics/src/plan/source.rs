@@ -2,7 +2,8 @@
 
 use sqlparser::ast::WindowSpec;
 
-use super::bind::Binder;
+use super::bind::{Binder, start};
+use super::flink::check_no_changes;
 use super::operation::{balanced, both, comparable, convert, either};
 use super::scope::{Scope, ScopeColumn, ScopeSource};
 use super::select::Planned;
@@ -59,6 +60,12 @@ pub(super) struct PlannedSource {
     limits: Vec<(usize, Extent)>,
     /// The sessions of Flink SQL into which GROUP BY divides the rows.
     pub(super) session: Option<PlannedSession>,
+}
+
+impl PlannedSource {
+    pub(super) fn check_no_changes(&self, clause: &str) -> Result<(), SqlError> {
+        self.sources.iter().try_for_each(|source| check_no_changes(&source.columns, clause))
+    }
 }
 
 impl Catalog {
@@ -138,9 +145,26 @@ impl Catalog {
                     }
                     source => self.part(source, windows),
                 };
+                let (right, time) = match &**right {
+                    Source::AsOf { source, time } => (&**source, Some(time)),
+                    source => (source, None),
+                };
                 let (left, right) = (side(left)?, side(right)?);
+                left.check_no_changes("a join")?;
+                // A reference table has only its current rows.
+                if let Some(time) = time.filter(|_| right.plan.is_some()) {
+                    return self.temporal_join(left, right, time, *kind, condition);
+                }
+                right.check_no_changes("a join")?;
                 self.join(left, right, *kind, condition)
             }
+            Source::AsOf { source, time } => match self.part(source, windows)? {
+                table if table.plan.is_none() => Ok(table),
+                _ => {
+                    Err(SqlError::new("FOR SYSTEM_TIME AS OF must be on the right side of a join")
+                        .at(start(time)))
+                }
+            },
         }
     }
 

@@ -25,6 +25,7 @@ pub(crate) trait StateValue:
 }
 
 impl StateValue for () {}
+impl StateValue for bool {}
 impl StateValue for u64 {}
 
 impl StateValue for Key {

@@ -23,9 +23,11 @@ fn results(page: &str, sql: &str) -> Vec<String> {
     assert_eq!(compare::errors(&found, &[]), "", "{sql}");
     let stream = prepared.application.streams().find(|it| it.name == "RESULTS").unwrap();
     let batches = found.rows.iter().filter(|(name, _)| name == "RESULTS");
-    let rows = batches.flat_map(|(_, rows)| (0..rows.len()).map(|row| rows.texts(stream, row)));
+    let rows = compare::final_rows(stream, batches.map(|(_, rows)| rows)).unwrap().into_iter();
+    let rows = rows.map(|(rows, row)| rows.texts(stream, row));
     let line = |row: Vec<Option<String>>| {
-        row.iter().map(|it| it.as_deref().unwrap_or("NULL")).collect::<Vec<_>>().join(", ")
+        let shown = row.iter().zip(&stream.columns).filter(|(_, column)| !column.is_hidden);
+        shown.map(|(it, _)| it.as_deref().unwrap_or("NULL")).collect::<Vec<_>>().join(", ")
     };
     rows.map(line).collect()
 }

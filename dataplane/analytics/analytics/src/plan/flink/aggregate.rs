@@ -2,7 +2,9 @@
 
 use sqlparser::ast::{Expr, FunctionArg, FunctionArgExpr, FunctionArguments};
 
-use super::window::{WindowKind, check_time, endless, late_rows, window_columns};
+use super::changes::ChangeSource;
+use super::window::{WindowKind, check_time, late_rows, window_columns};
+use crate::aggregate::AggregateCall;
 use crate::error::SqlError;
 use crate::expression::{Expression, Node};
 use crate::operator::distinct_values::DistinctSettings;
@@ -87,7 +89,7 @@ impl Catalog {
         session: Option<PlannedSession>,
         having: Option<Expression>,
         items: &mut [Selected],
-    ) -> Result<Plan, SqlError> {
+    ) -> Result<(Plan, Option<ChangeSource>), SqlError> {
         let scope = binder.scope;
         let old = binder.flink.group_window;
         let mut sources: Vec<&ScopeSource> = scope.sources.iter().collect();
@@ -113,17 +115,20 @@ impl Catalog {
         }
         let place = keys(select).first().map_or(select.span, start);
         let Some(end) = bound.iter().position(|key| role(key) == ColumnRole::WindowEnd) else {
-            let error = endless("GROUP BY without a window", place);
-            return Err(match bound.iter().any(|key| role(key) == ColumnRole::WindowStart) {
-                true => error.hint("Add window_end to GROUP BY"),
-                false => error,
-            });
+            if session.is_some() || bound.iter().any(|key| role(key) == ColumnRole::WindowStart) {
+                return Err(SqlError::new("GROUP BY has only a part of the window")
+                    .at(place)
+                    .hint("Add window_end to GROUP BY"));
+            }
+            let (plan, changes) = self.running_groups(plan, &bound, binder.aggregates.clone());
+            return with_results(plan, &bound, having, items, scope, select)
+                .map(|plan| (plan, changes));
         };
         self.needs_event_time.set(true);
         let calls = binder.aggregates.clone();
         let mut late = late_rows(&scope.sources);
         late.is_last = late.is_last.or(old.filter(|_| session.is_none()).map(|first| first + 3));
-        let (keys, mut plan) = match session {
+        let (keys, plan) = match session {
             None => {
                 let keys = bound.clone();
                 let settings = WindowGroups { keys, end, calls, late, panes: None, distinct: None };
@@ -148,18 +153,54 @@ impl Catalog {
                 (bound, Plan::Sessions { input: Box::new(plan), settings })
             }
         };
-        let change = |value: &Expression| grouped_value(value, &keys, scope);
-        if let Some(having) = having {
-            if having.kind != Type::Boolean {
-                return Err(SqlError::new("HAVING needs a condition").at(select.span));
-            }
-            plan = Plan::Filter { input: Box::new(plan), condition: change(&having)? };
-        }
-        for item in items {
-            item.value = change(&item.value).map_err(|error| error.at(item.place))?;
-        }
-        Ok(plan)
+        with_results(plan, &keys, having, items, scope, select).map(|plan| (plan, None))
     }
+
+    /// Plans groups without a window.
+    fn running_groups(
+        &self,
+        input: Plan,
+        keys: &[Expression],
+        calls: Vec<AggregateCall>,
+    ) -> (Plan, Option<ChangeSource>) {
+        let (input, keys) = (Box::new(input), keys.to_vec());
+        let key_columns = Expression::columns(keys.iter().map(|key| &key.kind));
+        if calls.is_empty() {
+            // A group without aggregates never changes.
+            return (
+                self.distinct(Plan::Project { input, columns: keys, time: None }, key_columns),
+                None,
+            );
+        }
+        let changes = ChangeSource {
+            clause: "GROUP BY without a window".to_owned(),
+            column: keys.len() + calls.len(),
+            keys: Some(key_columns),
+        };
+        (Plan::RunningGroups { input, keys, calls, ttl_millis: self.state_ttl() }, Some(changes))
+    }
+}
+
+/// Plans HAVING, and expresses `items` in the columns of the groups.
+fn with_results(
+    mut plan: Plan,
+    keys: &[Expression],
+    having: Option<Expression>,
+    items: &mut [Selected],
+    scope: &Scope,
+    select: &Select,
+) -> Result<Plan, SqlError> {
+    let change = |value: &Expression| grouped_value(value, keys, scope);
+    if let Some(having) = having {
+        if having.kind != Type::Boolean {
+            return Err(SqlError::new("HAVING needs a condition").at(select.span));
+        }
+        plan = Plan::Filter { input: Box::new(plan), condition: change(&having)? };
+    }
+    for item in items {
+        item.value = change(&item.value).map_err(|error| error.at(item.place))?;
+    }
+    Ok(plan)
 }
 
 /// Plans the groups of windows. If the windows have panes, the same operator assigns them. `added` is the position of the first

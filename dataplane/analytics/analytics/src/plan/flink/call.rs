@@ -8,9 +8,10 @@ use sqlparser::ast::{
 use super::TimeMode;
 use super::arithmetic::with_flink_type;
 use super::cast::converted;
+use super::changes::ChangeSource;
 use super::select::order_key;
 use super::table::ARRIVAL;
-use super::window::{check_time, endless};
+use super::window::check_time;
 use crate::aggregate::{Aggregate, AggregateCall};
 use crate::error::SqlError;
 use crate::expression::convert::Conversion;
@@ -182,6 +183,13 @@ impl Binder<'_> {
         }
         // In the columns of a table, the time of the row is still that of its arrival.
         let is_of_table = hidden.any(|(_, column)| column.name == "APPROXIMATE_ARRIVAL_TIME");
+        if ChangeSource::of_input(self.scope).is_some() {
+            return Err(SqlError::new(format!(
+                "{name} would differ between a result and its retraction"
+            ))
+            .hint(format!("Write MAX({name}) in the query with GROUP BY"))
+            .of_time_mode());
+        }
         match is_of_table || self.catalog.time_mode.get() == TimeMode::Arrival {
             true => Ok(Expression::rowtime()),
             false => Err(SqlError::new(format!("{name} is the time at which a record arrived"))
@@ -199,17 +207,7 @@ impl Binder<'_> {
         let order = order.collect::<Result<Vec<_>, SqlError>>()?;
         let is_end = |key: &&Expression| matches!(key.node, Node::Column(at) if self.scope.role(at) == ColumnRole::WindowEnd);
         if let Some(end) = partition.iter().find(is_end).cloned() {
-            let numbering = Numbering { partition, order, number_max: None };
-            match &self.flink.numbering {
-                Some((known, _)) if *known != numbering => {
-                    return Err(SqlError::new(
-                        "all ROW_NUMBER calls of a SELECT must have the same OVER clause",
-                    )
-                    .hint("Calculate the other number in a subquery"));
-                }
-                _ => self.flink.numbering = Some((numbering, end)),
-            }
-            return Ok(Expression { node: Node::Window(0), kind: Type::BigInt });
+            return self.numbered(Numbering { partition, order, number_max: None }, Some(end));
         }
         let is_time = |key| match check_time(key, self.scope) {
             Err(error) if error.depends_on_time_mode() => {
@@ -223,10 +221,10 @@ impl Binder<'_> {
         let is_by_time =
             matches!(order.as_slice(), [(key, options)] if !options.descending && is_time(key)?);
         if !is_by_time {
-            let place = written.order_by.first().map(|key| start(&key.expr));
-            let place = place.unwrap_or_else(sqlparser::tokenizer::Span::empty);
-            return Err(endless("ROW_NUMBER without a window", place)
-                .hint("Add window_start and window_end to PARTITION BY, or number the first rows with ORDER BY and the event time"));
+            if order.is_empty() {
+                return Err(SqlError::new("ROW_NUMBER needs ORDER BY"));
+            }
+            return self.numbered(Numbering { partition, order, number_max: None }, None);
         }
         // The number of the rows so far.
         let argument = Expression::literal(Type::Null, Scalar::Null);
@@ -240,6 +238,22 @@ impl Binder<'_> {
         let frame = Frame { partition, extent: Extent::Unlimited, has_peers: false };
         self.order_by_time(&order[0].0)?;
         Ok(self.add_window_call(WindowFunction::Aggregate(call), Type::BigInt, frame))
+    }
+
+    /// The number of a row within the window that ends at `end`, or among all rows so far.
+    fn numbered(
+        &mut self,
+        numbering: Numbering,
+        end: Option<Expression>,
+    ) -> Result<Expression, SqlError> {
+        if self.flink.numbering.as_ref().is_some_and(|(known, _)| *known != numbering) {
+            return Err(SqlError::new(
+                "all ROW_NUMBER calls of a SELECT must have the same OVER clause",
+            )
+            .hint("Calculate the other number in a subquery"));
+        }
+        self.flink.numbering = Some((numbering, end));
+        Ok(Expression { node: Node::Window(0), kind: Type::BigInt })
     }
 
     /// The window with the clauses of the named windows that it extends.

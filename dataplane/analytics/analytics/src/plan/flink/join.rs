@@ -1,9 +1,9 @@
-//! Joins of two streams: within an interval of event time, or within the same window.
+//! Joins of two streams: within an interval of event time, within the same window, or without a limit.
 
 use arrow_schema::DataType;
 
 use super::window::{late_rows, mixed_times, window_time, with_role};
-use crate::error::SqlError;
+use crate::error::{NEEDS_FLINK, SqlError};
 use crate::expression::{Expression, Node, compare, number};
 use crate::operator::join::JoinSide;
 use crate::operator::over::Extent;
@@ -36,26 +36,20 @@ impl Catalog {
         }
         let late = [late_rows(&left.sources), late_rows(&right.sources)];
         let first_right = left.kinds.len() + 1;
-        let place = |source: ScopeSource| {
-            let column = |it: ScopeColumn| ScopeColumn {
-                merged: it.merged.map(|value| moved(&value, first_right)),
-                ..it
-            };
-            let columns = source.columns.into_iter().map(column).collect();
-            ScopeSource { first: source.first + first_right, columns, ..source }
-        };
-        let sources = left.sources.into_iter().chain(right.sources.into_iter().map(place));
-        let mut scope = Scope { dialect: self.dialect, sources: sources.collect() };
+        let mut scope = self.scope_of_pair(left.sources, right.sources, first_right);
         let keeps_right = [JoinKind::Right, JoinKind::Full].contains(&kind);
         let Split { keys, rest } =
             self.split(condition, &mut scope, first_right, None, keeps_right)?;
-        let (times, windows) = match common_window(&keys, &scope) {
-            Some(ends) => (ends.map(window_time), [0, 0]),
+        let limits = match common_window(&keys, &scope) {
+            Some(ends) => Some((ends.map(window_time), [0, 0])),
             None => interval(&keys, &rest, &scope, first_right)?,
         };
         // The results of a window are complete after it. Other rows can come later than their partners.
         let is_window = common_window(&keys, &scope).is_some();
-        self.needs_event_time.set(true);
+        let extents = match &limits {
+            Some((_, windows)) => windows.map(Extent::Millis),
+            None => [self.extent_without_limit(kind, &mut scope)?; 2],
+        };
         let is_outer = [[JoinKind::Left, JoinKind::Full].contains(&kind), keeps_right];
         let widths = [(0, &left.kinds), (first_right, &right.kinds)];
         let side = |at: usize| {
@@ -63,7 +57,7 @@ impl Catalog {
             let types = kinds.iter().chain([&Type::Timestamp]).map(Type::arrow);
             JoinSide {
                 keys: keys[at].iter().map(|key| shifted(key, first, kinds.len())).collect(),
-                window: Extent::Millis(windows[at]),
+                window: extents[at],
                 is_outer: is_outer[at],
                 columns: types.collect::<Vec<DataType>>(),
             }
@@ -71,6 +65,8 @@ impl Catalog {
         let sides = [side(0), side(1)];
         let mut number = 0;
         let inputs = inputs.map(|input| {
+            let Some((times, _)) = &limits else { return input };
+            self.needs_event_time.set(true);
             let (first, kinds) = widths[number];
             let time = shifted(&times[number], first, kinds.len());
             let late = Some(late[number].clone()).filter(|_| is_window);
@@ -79,13 +75,53 @@ impl Catalog {
         });
         let plan = Plan::Join { inputs: Box::new(inputs), sides, condition: all(rest) };
         // A pair has the later time, and each of its two times can be used after it.
-        let by = windows[0].max(windows[1]);
+        let by = limits.map_or(0, |(_, windows)| windows[0].max(windows[1]));
         let plan = if by == 0 { plan } else { Plan::HoldBack { input: Box::new(plan), by } };
         let kinds =
             [left.kinds, vec![Type::Timestamp], right.kinds, vec![Type::Timestamp]].concat();
         let mut joined = single(Some(plan), Vec::new());
         (joined.sources, joined.kinds) = (scope.sources, kinds);
         Ok(joined)
+    }
+
+    /// The scope of a join, whose right side begins at the column `first_right`.
+    pub(super) fn scope_of_pair(
+        &self,
+        left: Vec<ScopeSource>,
+        right: Vec<ScopeSource>,
+        first_right: usize,
+    ) -> Scope {
+        let place = |source: ScopeSource| {
+            let column = |it: ScopeColumn| ScopeColumn {
+                merged: it.merged.map(|value| moved(&value, first_right)),
+                ..it
+            };
+            let columns = source.columns.into_iter().map(column).collect();
+            ScopeSource { first: source.first + first_right, columns, ..source }
+        };
+        let sources = left.into_iter().chain(right.into_iter().map(place));
+        Scope { dialect: self.dialect, sources: sources.collect() }
+    }
+
+    /// How long a join without a limit in time keeps rows. Its pairs have no event time, because one row can be of any age.
+    fn extent_without_limit(&self, kind: JoinKind, scope: &mut Scope) -> Result<Extent, SqlError> {
+        let limit = match with_role(&scope.sources, ColumnRole::WindowEnd) {
+            Some(_) => "a.window_start = b.window_start AND a.window_end = b.window_end",
+            None => "a condition such as a.time BETWEEN b.time - INTERVAL '1' HOUR AND b.time",
+        };
+        if kind != JoinKind::Inner {
+            return Err(SqlError::new(
+                "an outer join of two streams needs a limit in time, or its results would change",
+            )
+            .hint(format!("Add {limit} to ON. {NEEDS_FLINK}")));
+        }
+        let columns = scope.sources.iter_mut().flat_map(|source| &mut source.columns);
+        columns.for_each(|column| column.role = ColumnRole::Value);
+        let ttl = self.state_ttl();
+        if ttl.is_none() {
+            self.warn(format!("a join keeps all rows of both sides. Add {limit} to ON, or set table.exec.state.ttl"));
+        }
+        Ok(ttl.map_or(Extent::Unlimited, |ttl| Extent::Millis(ttl - 1)))
     }
 }
 
@@ -97,13 +133,16 @@ fn common_window(keys: &[Vec<Expression>; 2], scope: &Scope) -> Option<[Expressi
     Some([left.clone(), right.clone()])
 }
 
-/// Finds the interval of a join, and returns the times of both sides, and how long a row of each can meet later ones.
+/// The times of both sides, and how long a row of each can meet later ones.
+type JoinLimits = ([Expression; 2], [i64; 2]);
+
+/// Finds the interval of a join, if it has one.
 fn interval(
     keys: &[Vec<Expression>; 2],
     rest: &[Expression],
     scope: &Scope,
     first_right: usize,
-) -> Result<([Expression; 2], [i64; 2]), SqlError> {
+) -> Result<Option<JoinLimits>, SqlError> {
     let is_time = |at: usize| [ColumnRole::Time, ColumnRole::WindowTime].contains(&scope.role(at));
     let equal = keys[0].iter().zip(&keys[1]).filter_map(|(left, right)| {
         let ((left, one), (right, other)) = (time_and_offset(left)?, time_and_offset(right)?);
@@ -148,23 +187,14 @@ fn interval(
         let greatest = limits.iter().filter_map(|interval| interval.greatest).min();
         if let (Some(least), Some(greatest)) = (least, greatest) {
             let times = [*left, *right].map(|at| Expression::column(at, Type::Timestamp));
-            return Ok((times, [(-least).max(0), greatest.max(0)]));
+            return Ok(Some((times, [(-least).max(0), greatest.max(0)])));
         }
     }
     let is_other = |at: &usize| scope.role(*at) == ColumnRole::OtherTime;
     if compared.iter().any(|(left, right, _)| is_other(left) || is_other(right)) {
         return Err(mixed_times());
     }
-    let has_windows = with_role(&scope.sources, ColumnRole::WindowEnd).is_some();
-    Err(SqlError::new(
-        "a join of two streams needs a limit in event time, or it would keep all rows",
-    )
-    .hint(match has_windows {
-        true => "Add a.window_start = b.window_start AND a.window_end = b.window_end to ON",
-        false => {
-            "Add a condition such as a.time BETWEEN b.time - INTERVAL '1' HOUR AND b.time to ON"
-        }
-    }))
+    Ok(None)
 }
 
 /// The column of `time + interval`, and the interval.

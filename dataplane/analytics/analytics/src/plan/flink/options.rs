@@ -35,6 +35,7 @@ pub(super) struct Settings {
     pub(super) silence_millis: Option<i64>,
     /// True to cut and pad the texts of results to the lengths of their columns.
     pub(super) fits_texts: bool,
+    pub(super) ttl_millis: Option<i64>,
 }
 
 /// The options after `WITH`.
@@ -46,6 +47,8 @@ pub(super) struct TableOptions<'a> {
     pub(super) from_oldest: bool,
     pub(super) idle_millis: Option<i64>,
     pub(super) format: OutputFormat,
+    /// True for `debezium-json`.
+    pub(super) is_changelog: bool,
     pub(super) of_format: FormatOptions,
     /// Stands between the values of a partition key.
     pub(super) key_delimiter: &'a str,
@@ -55,12 +58,19 @@ pub(super) struct TableOptions<'a> {
 
 impl Settings {
     pub(super) fn new(script: &Script, notes: &mut Vec<String>) -> Result<Settings, SqlError> {
-        let mut settings =
-            Settings { idle_millis: IDLE_MILLIS, silence_millis: None, fits_texts: false };
+        let mut settings = Settings {
+            idle_millis: IDLE_MILLIS,
+            silence_millis: None,
+            fits_texts: false,
+            ttl_millis: None,
+        };
         let mut ignored = Vec::new();
         for option in &script.settings {
             match option.key.as_str() {
                 "table.exec.source.idle-timeout" => settings.idle_millis = millis(option)?,
+                "table.exec.state.ttl" => {
+                    settings.ttl_millis = Some(millis(option)?).filter(|millis| 0 < *millis)
+                }
                 "leat.watermark.follow-clock-after" => {
                     settings.silence_millis = Some(millis(option)?).filter(|millis| 0 < *millis);
                 }
@@ -88,6 +98,7 @@ impl<'a> TableOptions<'a> {
             from_oldest: false,
             idle_millis: None,
             format: OutputFormat::Json,
+            is_changelog: false,
             of_format: FormatOptions::default(),
             key_delimiter: "|",
             has_fixed_key: false,
@@ -97,13 +108,15 @@ impl<'a> TableOptions<'a> {
         let is_format = |option: &&TableOption| ["format", "value.format"].contains(&&*option.key);
         let (formats, others): (Vec<_>, Vec<_>) = table.options.iter().partition(is_format);
         for option in formats {
-            options.format =
-                [OutputFormat::Json, OutputFormat::Csv][choice(option, &["json", "csv"])?];
+            let chosen = choice(option, &["json", "csv", "debezium-json"])?;
+            options.format = if chosen == 1 { OutputFormat::Csv } else { OutputFormat::Json };
+            options.is_changelog = chosen == 2;
         }
         let has_connector = others.iter().any(|option| option.key == "connector");
         let own_prefix = if options.format == OutputFormat::Json { "json." } else { "csv." };
         for option in others {
             let key = option.key.strip_prefix("value.").unwrap_or(&option.key);
+            let key = key.strip_prefix("debezium-").filter(|_| options.is_changelog).unwrap_or(key);
             // Without a connector, the output in the resource chooses the format.
             let is_own = key.starts_with(own_prefix) || !has_connector;
             let mut unused = FormatOptions::default();

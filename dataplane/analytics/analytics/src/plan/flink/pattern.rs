@@ -31,7 +31,9 @@ impl Catalog {
         &self,
         clause: &MatchRecognize,
     ) -> Result<PlannedSource, SqlError> {
-        let PlannedSource { plan, sources, kinds, session, .. } = self.part(&clause.source, &[])?;
+        let source = self.part(&clause.source, &[])?;
+        source.check_no_changes("MATCH_RECOGNIZE").map_err(|error| error.at(clause.span))?;
+        let PlannedSource { plan, sources, kinds, session, .. } = source;
         let (Some(plan), None) = (plan, session) else {
             return Err(SqlError::new(
                 "MATCH_RECOGNIZE needs a table or a query with an event time",

@@ -5,13 +5,16 @@ use sqlparser::ast::{OrderByExpr, OrderBySort};
 
 use super::TimeMode;
 use super::aggregate::GroupWindow;
+use super::changes::{ChangeSource, check_no_changes, key_part};
 use super::table::ARRIVAL;
-use super::top::limit_numbering;
+use super::top::{limit_numbering, limit_top_rows};
 use super::window::{check_time, late_rows, mixed_times, window_time};
 use crate::aggregate::Aggregate;
 use crate::error::SqlError;
 use crate::expression::{Expression, Node};
+use crate::operator::number::Numbering;
 use crate::operator::over::WindowFunction;
+use crate::operator::top_rows::TopSettings;
 use crate::plan::bind::{Binder, start};
 use crate::plan::scope::{ColumnRole, Scope, ScopeColumn};
 use crate::plan::select::{Planned, Selected, hint_of_alias, items};
@@ -65,6 +68,26 @@ impl Catalog {
         let order = order.collect::<Result<Vec<_>, SqlError>>()?;
         let is_grouped =
             !matches!(select.grouping, Grouping::None) || !binder.aggregates.is_empty();
+        let mut changes = ChangeSource::of_input(&scope);
+        if changes.is_some() {
+            let further = [
+                (is_grouped, "GROUP BY"),
+                (!binder.windows.is_empty() || binder.flink.numbering.is_some(), "OVER"),
+            ];
+            let mut further = further.into_iter().filter(|(is_used, _)| *is_used);
+            further
+                .try_for_each(|(_, clause)| check_no_changes(&scope.sources[0].columns, clause))
+                .map_err(|error| error.at(select.span))?;
+        }
+        let values: Vec<&Expression> = items.iter().map(|item| &item.value).collect();
+        let has_all_versions = select.condition.is_none() | limit_top_rows(&mut plan, &values);
+        // Of rows that change, only the last rows of their keys keep a time, for temporal joins.
+        let keeps_role = |value: &Expression| match &binder.flink.numbering {
+            Some((numbering, None)) => {
+                is_latest_first(&numbering.order, &scope) && numbering.order[0].0 == *value
+            }
+            _ => changes.is_none() || has_all_versions,
+        };
         let carries_arrival = self.time_mode.get() != TimeMode::Event
             && is_subquery
             && !is_grouped
@@ -78,6 +101,7 @@ impl Catalog {
             member: None,
         }));
         let role = |item: &Selected| match item.value.node {
+            _ if !keeps_role(&item.value) => ColumnRole::Value,
             // `TUMBLE_ROWTIME(…)`
             Node::Column(at) if binder.flink.group_window.map(|first| first + 2) == Some(at) => {
                 ColumnRole::WindowTime
@@ -95,7 +119,8 @@ impl Catalog {
                     .at(select.span)
                     .hint("Group the rows in a subquery"));
             }
-            plan = self.grouped(plan, select, &mut binder, session, having, &mut items)?;
+            (plan, changes) =
+                self.grouped(plan, select, &mut binder, session, having, &mut items)?;
         } else {
             if having.is_some() {
                 let error = SqlError::new("HAVING needs GROUP BY").at(select.span);
@@ -104,6 +129,14 @@ impl Catalog {
             if session.is_some() {
                 let error = SqlError::new("SESSION needs GROUP BY window_start, window_end");
                 return Err(error.at(select.span));
+            }
+            if let Some((Numbering { partition, .. }, None)) = &binder.flink.numbering {
+                let clause = "ROW_NUMBER without a window".to_owned();
+                changes = Some(ChangeSource {
+                    clause,
+                    column: kinds.len() + 1,
+                    keys: Some(partition.clone()),
+                });
             }
             plan = self.with_windows(plan, binder, &kinds, &mut items, select)?;
         }
@@ -125,24 +158,47 @@ impl Catalog {
                 .hint("To rank the rows of a window, use ROW_NUMBER() OVER (PARTITION BY window_start, window_end ORDER BY …)"));
         }
         let places = items.iter().map(|item| item.place).collect();
+        let keys = changes.as_ref().and_then(|changes| changes.keys.as_deref());
+        let key_part = |value: &Expression| match (keys, &value.node) {
+            (Some(keys), _) => key_part(keys, value),
+            (None, Node::Column(at)) if !is_grouped && scope.sources.len() == 1 => {
+                scope.at(*at)?.key_part
+            }
+            _ => None,
+        };
         let column = |(item, role): (&Selected, ColumnRole)| ScopeColumn {
             role,
+            key_part: key_part(&item.value),
             ..Column::new(&item.name, item.value.kind.clone()).into()
         };
         let mut columns: Vec<ScopeColumn> = items.iter().zip(roles).map(column).collect();
         if let Some(at) = hidden_at {
             columns[at].column.is_hidden = true;
         }
-        let values: Vec<Expression> = items.into_iter().map(|item| item.value).collect();
-        let all = values.iter().enumerate();
-        let all = all.map(|(at, value)| Expression::column(at, value.kind.clone())).collect();
+        let mut values: Vec<Expression> = items.into_iter().map(|item| item.value).collect();
+        if let Some((column, value)) = changes.map(ChangeSource::result_column) {
+            columns.push(column);
+            values.push(value);
+        }
+        let all = Expression::columns(values.iter().map(|value| &value.kind));
         plan = Plan::Project { input: Box::new(plan), columns: values, time: None };
+        for (is_used, clause) in [(select.is_distinct, "DISTINCT"), (!order.is_empty(), "ORDER BY")]
+        {
+            if is_used {
+                check_no_changes(&columns, clause).map_err(|error| error.at(select.span))?;
+            }
+        }
         if select.is_distinct {
-            // Without a window, a row is compared with all earlier ones.
-            let time = Expression::literal(Type::Integer, Scalar::Long(0));
-            plan = Plan::Distinct { input: Box::new(plan), columns: all, time };
+            plan = self.distinct(plan, all);
         }
         Ok(Planned { plan, columns, places })
+    }
+
+    /// Drops each row that is equal to any earlier one.
+    pub(super) fn distinct(&self, input: Plan, columns: Vec<Expression>) -> Plan {
+        self.warn_of_unused_ttl("DISTINCT, and on GROUP BY without aggregates");
+        let time = Expression::literal(Type::Integer, Scalar::Long(0));
+        Plan::Distinct { input: Box::new(input), columns, time }
     }
 
     /// True for `PROCTIME()` in a query that is processed by event time.
@@ -166,31 +222,42 @@ impl Catalog {
         if let Some((numbering, end)) = flink.numbering {
             if !windows.is_empty() {
                 return Err(SqlError::new(
-                    "ROW_NUMBER per window cannot share a SELECT with other OVER functions",
+                    "this ROW_NUMBER cannot share a SELECT with other OVER functions",
                 )
                 .at(select.span)
                 .hint("Calculate the other functions in a subquery"));
             }
-            let input = Plan::InOrder {
-                input: Box::new(plan),
-                time: window_time(end),
-                late,
-                keeps_peers: false,
+            let input = Box::new(plan);
+            plan = match end {
+                Some(end) => {
+                    self.needs_event_time.set(true);
+                    let input =
+                        Plan::InOrder { input, time: window_time(end), late, keeps_peers: false };
+                    Plan::Number { input: Box::new(input), numbering, column: width }
+                }
+                None => {
+                    let Numbering { partition, order, .. } = numbering;
+                    let settings = TopSettings {
+                        is_latest_first: is_latest_first(&order, scope),
+                        partition,
+                        order,
+                        kinds: kinds.to_vec(),
+                        count: None,
+                        has_numbers: true,
+                        ttl_millis: self.state_ttl(),
+                    };
+                    Plan::TopRows { input, settings }
+                }
             };
-            plan = Plan::Number { input: Box::new(input), numbering, column: width };
-            self.needs_event_time.set(true);
         } else if let Some(time) = flink.time {
+            self.warn_of_unused_ttl("OVER in the order of time");
             // Rows are in the order of their arrival already.
             if !self.is_arrival_beside_event_time(&time, scope) {
                 plan = Plan::InOrder { input: Box::new(plan), time, late, keeps_peers: true };
                 self.needs_event_time.set(true);
             }
             // The arguments become columns first, so that a row without one leaves its neighbours together.
-            let mut columns: Vec<Expression> = kinds
-                .iter()
-                .enumerate()
-                .map(|(at, kind)| Expression::column(at, kind.clone()))
-                .collect();
+            let mut columns = Expression::columns(kinds);
             let mut materialize = |value: &mut Expression| {
                 if !matches!(value.node, Node::Column(_) | Node::Literal(_)) {
                     let kind = value.kind.clone();
@@ -227,6 +294,14 @@ impl Catalog {
         }
         Ok(plan)
     }
+}
+
+/// True for `ORDER BY time DESC`.
+fn is_latest_first(order: &[(Expression, SortOptions)], scope: &Scope) -> bool {
+    let is_time = |at| {
+        [ColumnRole::Time, ColumnRole::OtherTime, ColumnRole::WindowTime].contains(&scope.role(at))
+    };
+    matches!(order, [(Expression { node: Node::Column(at), .. }, options)] if options.descending && is_time(*at))
 }
 
 /// A key of ORDER BY. Flink takes NULL as the smallest value.

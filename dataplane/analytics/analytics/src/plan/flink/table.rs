@@ -3,13 +3,13 @@
 use super::cast::{time_form, type_of_flink};
 use super::options::{Settings, TableOptions};
 use super::{PartitionKey, SinkConnector, TableSink, TableSource, TimeMode, column};
-use crate::error::SqlError;
+use crate::error::{NEEDS_FLINK, SqlError};
 use crate::expression::Expression;
 use crate::input::{FlinkRules, InputColumn, InputSchema};
 use crate::operator::watermark::WatermarkSettings;
 use crate::output::{Member, TableWriter};
 use crate::plan::bind::Binder;
-use crate::plan::scope::{ColumnRole, Scope, ScopeColumn, ScopeSource};
+use crate::plan::scope::{ColumnRole, KeyPart, Scope, ScopeColumn, ScopeSource};
 use crate::plan::{Catalog, Plan};
 use crate::relation::{Column, Relation};
 use crate::sql::Name;
@@ -26,6 +26,16 @@ pub(in crate::plan) struct Scan {
     /// Their values, for the columns of the relation. The shard follows them.
     values: Vec<Expression>,
     watermark: Option<WatermarkSettings>,
+}
+
+impl Scan {
+    pub(super) fn has_watermark(&self) -> bool {
+        self.watermark.is_some()
+    }
+}
+
+pub(super) fn has_stream(table: &Table) -> bool {
+    table.options.iter().any(|it| it.key == "connector" && it.value.starts_with("kinesis"))
 }
 
 /// The name of the table's stream.
@@ -45,7 +55,7 @@ fn unknown_connector(table: &Table, options: &TableOptions<'_>) -> SqlError {
         None => (format!("the table {} has no connector", table.name.text), table.name.span),
     };
     let error = SqlError::new(what).at(span);
-    error.hint("Write 'connector' = 'kinesis' and 'stream' = the name of a stream. Tables for lookups are referenceDataSources of the resource")
+    error.hint("Write 'connector' = 'kinesis' and 'stream' = the name of a stream. For a lookup, add a table of this name to referenceDataSources of the resource")
 }
 
 /// Flink's formats do not look at the length of a type.
@@ -63,8 +73,15 @@ pub(super) fn source(
     options: &TableOptions<'_>,
     notes: &mut Vec<String>,
 ) -> Result<TableSource, SqlError> {
-    if options.connector.is_none_or(|option| !option.value.starts_with("kinesis")) {
+    if !has_stream(table) {
         return Err(unknown_connector(table, options));
+    }
+    if options.is_changelog {
+        let message = format!(
+            "the table {} has the format debezium-json, which queries cannot read",
+            table.name.text
+        );
+        return Err(SqlError::new(message).at(table.name.span).hint(NEEDS_FLINK));
     }
     let (mut columns, mut outermost) = (Vec::new(), Vec::new());
     for column in &table.columns {
@@ -129,9 +146,21 @@ pub(super) fn sink(
         _ => PartitionKey::Id,
     };
     let ends_lines = !matches!(connector, Some(SinkConnector::Stream(_)));
-    let writer = TableWriter { options: options.of_format.clone(), members, ends_lines };
+    let writer = TableWriter {
+        options: options.of_format.clone(),
+        members,
+        ends_lines,
+        is_changelog: options.is_changelog,
+    };
     let name = table.name.text.clone();
-    let sink = TableSink { name: name.clone(), connector, key, format: options.format, writer };
+    let sink = TableSink {
+        name: name.clone(),
+        connector,
+        key,
+        format: options.format,
+        writer,
+        changing_clause: None,
+    };
     Ok((sink, Relation { name, columns }))
 }
 
@@ -204,7 +233,10 @@ impl Catalog {
             let is_arrival = value.node == crate::expression::Node::Rowtime;
             let role = if is_arrival { role_of_arrival } else { ColumnRole::Value };
             let column = Column::new(&name.text, value.kind.clone());
-            columns.push(ScopeColumn { role, ..column.into() });
+            let position = table.primary_key.iter().position(|it| it.text == name.text);
+            let key_part =
+                position.map(|position| KeyPart { position, count: table.primary_key.len() });
+            columns.push(ScopeColumn { role, key_part, ..column.into() });
             values.push(value);
         }
         let watermark = match &table.watermark {

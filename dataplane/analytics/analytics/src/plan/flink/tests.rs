@@ -1,10 +1,10 @@
-use super::plan_flink;
+use super::{PartitionKey, plan_flink};
 
 /// The error for a query over the table `clicks`, of which `query` is the part after `INSERT INTO out`.
 fn error(query: &str) -> String {
     let tables = "CREATE TABLE clicks (id INT, userId STRING, ts TIMESTAMP(3), WATERMARK FOR ts AS ts) \
          WITH ('connector' = 'kinesis', 'stream' = 'clicks');\n\
-         CREATE TABLE out (a STRING);\n";
+         CREATE TABLE out (a STRING) WITH ('connector' = 'kinesis', 'stream' = 'out');\n";
     let code = format!("{tables}INSERT INTO out {query}");
     match plan_flink(&code, Vec::new(), 0) {
         Ok(planned) => format!("accepted\n{}", planned.application),
@@ -17,15 +17,15 @@ fn errors_say_what_to_write() {
     let window = "FROM TABLE(TUMBLE(TABLE clicks, DESCRIPTOR(ts), INTERVAL '1' MINUTE))";
     for (query, want) in [
         (
-            "SELECT userId FROM clicks GROUP BY userId".to_owned(),
-            "line 3, column 52: GROUP BY without a window would change its results forever, and records cannot change. Use a window",
+            "SELECT MAX(userId) FROM clicks GROUP BY id".to_owned(),
+            "line 3, column 13: the results of GROUP BY without a window change, and the table out can only append. Write 'format' = 'debezium-json'",
         ),
         (
             format!("SELECT userId {window} GROUP BY userId, window_start"),
             "Add window_end to GROUP BY",
         ),
         (
-            "SELECT a.userId FROM clicks a JOIN clicks b ON a.id = b.id".to_owned(),
+            "SELECT a.userId FROM clicks a LEFT JOIN clicks b ON a.id = b.id".to_owned(),
             "Add a condition such as a.time BETWEEN b.time - INTERVAL '1' HOUR AND b.time",
         ),
         ("SELECT userid FROM clicks".to_owned(), "is spelled userId"),
@@ -36,7 +36,7 @@ fn errors_say_what_to_write() {
         ("SELECT LEAD(userId) OVER (ORDER BY ts) FROM clicks".to_owned(), "ROW_NUMBER and LAG"),
         (
             "SELECT userId FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY id ORDER BY ts DESC) n FROM clicks) WHERE n = 1".to_owned(),
-            "Add window_start and window_end to PARTITION BY",
+            "the results of ROW_NUMBER without a window change",
         ),
         (
             "SELECT userId FROM TABLE(TUMBLE(TABLE clicks, DESCRIPTOR(id), INTERVAL '1' MINUTE))".to_owned(),
@@ -47,6 +47,8 @@ fn errors_say_what_to_write() {
              UNION ALL SELECT MAX(userId) FROM clicks GROUP BY TUMBLE(PROCTIME(), INTERVAL '1' DAY)".to_owned(),
             "use both the event time and PROCTIME()",
         ),
+        ("SELECT CAST(NOW() AS STRING) FROM clicks GROUP BY id".to_owned(), "MAX(CURRENT_TIMESTAMP)"),
+        ("SELECT CAST(NOW() AS STRING) FROM (SELECT COUNT(*) FROM clicks)".to_owned(), "a result and its retraction"),
         ("SELECT UUID() FROM clicks".to_owned(), "must be the same after a restart"),
         ("SELECT CONVERT_TZ(userId, 'UTC', 'Berlin') FROM clicks".to_owned(), "such as Europe/Berlin"),
         ("SELECT LPAD(userId, 3) FROM clicks".to_owned(), "LPAD cannot have 2 arguments"),
@@ -56,6 +58,90 @@ fn errors_say_what_to_write() {
         let found = error(&query);
         assert!(found.contains(want), "{query}: {found}");
     }
+}
+
+#[test]
+fn changes_cannot_flow_through_further_clauses() {
+    let totals = "(SELECT userId, COUNT(*) AS n, MAX(ts) AS t FROM clicks GROUP BY userId)";
+    for (query, clause) in [
+        ("SELECT MAX(userId) FROM @ GROUP BY n", "GROUP BY"),
+        (
+            "SELECT userId FROM (SELECT *, ROW_NUMBER() OVER (ORDER BY n) AS r FROM @) WHERE r < 3",
+            "OVER",
+        ),
+        ("SELECT DISTINCT userId FROM @", "DISTINCT"),
+        ("SELECT userId FROM @ UNION ALL SELECT userId FROM clicks", "UNION ALL"),
+        ("SELECT a.userId FROM clicks a JOIN @ b ON a.id = b.n", "a join"),
+        ("SELECT a.userId FROM @ b JOIN clicks a ON a.id = b.n", "a join"),
+        ("SELECT userId FROM TUMBLE(@, DESCRIPTOR(t), INTERVAL '1' DAY)", "TUMBLE"),
+        (
+            "SELECT u FROM @ MATCH_RECOGNIZE (ORDER BY t MEASURES A.userId AS u PATTERN (A) DEFINE A AS TRUE)",
+            "MATCH_RECOGNIZE",
+        ),
+    ] {
+        let found = error(&query.replace('@', totals));
+        let want = format!(
+            "the results of GROUP BY without a window change, and {clause} cannot read changes"
+        );
+        assert!(found.contains(&want) && found.contains("Apache Flink"), "{query}: {found}");
+    }
+    for condition in ["", "WHERE n > 1", "WHERE n <= 10001"] {
+        let found = error(&format!(
+            "SELECT userId FROM (SELECT *, ROW_NUMBER() OVER (ORDER BY id) AS n FROM clicks) {condition}"
+        ));
+        assert!(found.contains("needs a limit of at most 10000 rows"), "{found}");
+    }
+}
+
+#[test]
+fn errors_in_temporal_joins_say_what_to_write() {
+    let valid = "WITH v AS (SELECT * FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY id ORDER BY ts DESC) AS n FROM clicks) WHERE n = 1) \
+        SELECT v.userId FROM clicks c JOIN v FOR SYSTEM_TIME AS OF c.ts ON c.id = v.id";
+    assert!(error(valid).contains("add the version at the time"), "{}", error(valid));
+    for (right, wrong, want) in [
+        ("n = 1", "n <= 2", "needs a table with versions"),
+        ("n = 1", "n = 1 AND id > 1", "needs a table with versions"),
+        ("ts DESC", "userId DESC", "needs a table with versions"),
+        ("BY id", "BY id, userId", "ON must compare each column"),
+        ("c.id = v.id", "c.userId = v.userId", "ON must compare each column"),
+        ("JOIN v FOR", "JOIN clicks FOR", "FROM has no source v"),
+        ("c JOIN", "c RIGHT JOIN", "stream LEFT JOIN"),
+        ("OF c.ts", "OF v.ts", "the event time of the left side"),
+        ("OF c.ts", "OF PROCTIME()", "add it to referenceDataSources"),
+    ] {
+        let found = error(&valid.replace(right, wrong));
+        assert!(found.contains(want), "{wrong}: {found}");
+    }
+}
+
+#[test]
+fn changes_have_the_partition_key_of_their_rows() {
+    let key = |table: &str, query: &str| {
+        let code = format!(
+            "CREATE TABLE a (x INT, y INT) WITH ('connector' = 'kinesis', 'stream' = 'a');
+             CREATE TABLE b {table}; INSERT INTO b {query}"
+        );
+        match plan_flink(&code, Vec::new(), 0).unwrap().sinks.remove(0).key {
+            PartitionKey::Columns { positions, .. } => positions,
+            other => panic!("{other:?}"),
+        }
+    };
+    let (columns, counts) = ("(n BIGINT, k INT)", "SELECT COUNT(*), x FROM a GROUP BY y, x");
+    assert_eq!(key(columns, counts), [1]);
+    assert_eq!(
+        key(columns, "(k, n) SELECT x, n FROM (SELECT COUNT(*) n, x FROM a GROUP BY x)"),
+        [1]
+    );
+    assert_eq!(
+        key(
+            columns,
+            "SELECT n, y FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY y ORDER BY x) n FROM a) WHERE n < 3"
+        ),
+        [1]
+    );
+    assert_eq!(key("(n BIGINT PRIMARY KEY, k INT)", counts), [0]);
+    assert_eq!(key("(n BIGINT, k INT) PARTITIONED BY (k, n)", counts), [1, 0]);
+    assert!(key(columns, "SELECT COUNT(*), MAX(x) FROM a").is_empty());
 }
 
 #[test]

@@ -1,7 +1,6 @@
 //! `TUMBLE`, `HOP`, `CUMULATE` and `SESSION`.
 
 use sqlparser::ast::{Expr, Ident};
-use sqlparser::tokenizer::Span;
 
 use crate::error::SqlError;
 use crate::expression::{Expression, Node, number};
@@ -56,6 +55,7 @@ impl Catalog {
     ) -> Result<PlannedSource, SqlError> {
         let WindowedSource { function, source, partition, time, lengths, .. } = windowed;
         let mut part = self.part(source, &[])?;
+        part.check_no_changes(&function.text).map_err(|error| error.at(function.span))?;
         let plan = part.plan.take().ok_or_else(|| {
             SqlError::new("a reference table has no event time").at(function.span)
         })?;
@@ -217,11 +217,4 @@ pub(super) fn late_rows(sources: &[ScopeSource]) -> LateRows {
         positions,
         is_last: with_role(sources, ColumnRole::IsLastWindow),
     }
-}
-
-/// The error for rows that would never be complete.
-pub(super) fn endless(what: &str, place: Span) -> SqlError {
-    SqlError::new(format!("{what} would change its results forever, and records cannot change"))
-        .at(place)
-        .hint("Use a window: FROM TABLE(TUMBLE(TABLE t, DESCRIPTOR(time), INTERVAL '1' MINUTE)), and window_start and window_end as keys")
 }

@@ -90,10 +90,17 @@ impl Code {
             return Ok(Source::Windows(Box::new(source)));
         }
         self.record_use(&name)?;
-        if self.take_words(&["FOR", "SYSTEM_TIME", "AS", "OF"]) {
-            // A reference table has only its current rows.
-            self.expression()?;
-        }
+        let has_time = self.take_words(&["FOR", "SYSTEM_TIME", "AS", "OF"]);
+        let time = has_time.then(|| self.expression()).transpose()?;
+        let source = self.table_or_view(name)?;
+        Ok(match time {
+            Some(time) => Source::AsOf { source: Box::new(source), time: Box::new(time) },
+            None => source,
+        })
+    }
+
+    /// Reads the alias of a table or a view.
+    fn table_or_view(&mut self, name: Name) -> Result<Source, SqlError> {
         let alias = self.alias()?;
         let view = self.views.iter().rev().find(|view| view.name == name.text).cloned();
         let Some(View { name: _, columns, query }) = view else {
@@ -191,6 +198,7 @@ impl Source {
             Source::Query { query, .. } | Source::Function { cursor: query, .. } => {
                 query.tables(found);
             }
+            Source::AsOf { source, .. } => source.tables(found),
             Source::Matches(clause) => clause.source.tables(found),
             Source::Windows(windowed) => windowed.source.tables(found),
             Source::Join { left, right, .. } => {

@@ -26,6 +26,7 @@ pub(crate) struct Table {
     pub(crate) watermark: Option<Watermark>,
     /// The columns after `PARTITIONED BY`.
     pub(crate) partition: Vec<Name>,
+    pub(crate) primary_key: Vec<Name>,
     /// The options after `WITH`.
     pub(crate) options: Vec<TableOption>,
 }
@@ -91,7 +92,8 @@ impl TableColumn {
 /// Reads the rest of `CREATE TABLE name`. `LIKE` can name one of `earlier`.
 pub(super) fn create(code: &mut Code, name: Name, earlier: &[Table]) -> Result<Table, SqlError> {
     let (columns, partition, options) = (Vec::new(), Vec::new(), Vec::new());
-    let mut table = Table { name, columns, watermark: None, partition, options };
+    let mut table =
+        Table { name, columns, watermark: None, partition, primary_key: Vec::new(), options };
     let missing_columns = code.expected("(");
     let has_elements = code.take(&Token::LParen);
     if has_elements {
@@ -213,11 +215,13 @@ fn merge(own: Table, other: &Table, rules: &[(&str, LikeRule)]) -> Result<Table,
     for option in own.options.iter().filter(|it| other.options.iter().any(|of| of.key == it.key)) {
         check_overwriting("OPTIONS", &format!("the option {}", option.key))?;
     }
+    let has_key = own.primary_key.is_empty() && is_copied("CONSTRAINTS");
     let has_partition = own.partition.is_empty() && is_copied("PARTITIONS");
     let mut table = Table {
         watermark: own.watermark.or(other.watermark.clone().filter(|_| is_copied("WATERMARKS"))),
         partition: if has_partition { other.partition.clone() } else { own.partition },
         options: if is_copied("OPTIONS") { other.options.clone() } else { Vec::new() },
+        primary_key: if has_key { other.primary_key.clone() } else { own.primary_key },
         name: own.name,
         columns,
     };
@@ -237,12 +241,11 @@ fn element(code: &mut Code, table: &mut Table) -> Result<(), SqlError> {
         table.watermark = Some(Watermark { column, value });
         return Ok(());
     }
-    // Keys only help Flink to plan.
     if code.take_word("CONSTRAINT") {
         code.name("a name")?;
     }
     if code.take_words(&["PRIMARY", "KEY"]) {
-        code.names("a column")?;
+        table.primary_key = code.names("a column")?;
         code.take_words(&["NOT", "ENFORCED"]);
         return Ok(());
     }
@@ -302,10 +305,11 @@ fn column(
     } else {
         ColumnContent::Record { path, kind, is_required }
     };
-    table.columns.push(TableColumn { name, content });
     if code.take_words(&["PRIMARY", "KEY"]) {
         code.take_words(&["NOT", "ENFORCED"]);
+        table.primary_key = vec![name.clone()];
     }
+    table.columns.push(TableColumn { name, content });
     code.skip_comment()
 }
 

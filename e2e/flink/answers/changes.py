@@ -1,0 +1,107 @@
+"""Queries whose results change, joins without a limit in time, and temporal joins, over generated records."""
+
+import json
+import random
+from collections.abc import Iterator
+
+from e2e.flink.answers.group import CHANGES, Group
+
+# No row is late.
+COLUMNS = (
+    "id INT, kind STRING, shop STRING, item INT, price DECIMAL(6,2), ts TIMESTAMP(3), "
+    "WATERMARK FOR ts AS ts - INTERVAL '1' DAY"
+)
+
+GROUPS = """
+SELECT shop, COUNT(*) AS n FROM given GROUP BY shop;
+SELECT COUNT(*) AS n, SUM(price) AS total, MAX(ts) AS latest FROM given;
+SELECT shop, item, SUM(price) AS total, AVG(price) AS mean, MIN(price) AS low FROM given GROUP BY shop, item;
+SELECT shop, COUNT(DISTINCT item) AS items, SUM(DISTINCT item) AS total, COUNT(item) AS n FROM given GROUP BY shop;
+SELECT DATE_FORMAT(ts, 'HH:mm') AS m, COUNT(*) FILTER (WHERE price < 30) AS cheap,
+  COUNT(DISTINCT shop) FILTER (WHERE price < 30) AS shops FROM given GROUP BY DATE_FORMAT(ts, 'HH:mm');
+SELECT item, COUNT(*) AS n FROM given GROUP BY item HAVING COUNT(*) > 8;
+SELECT item, COUNT(*) AS n FROM given GROUP BY item HAVING COUNT(*) < 9;
+SELECT COUNT(*) AS n FROM given GROUP BY shop, item;
+SELECT shop, FIRST_VALUE(item) AS first_item, LAST_VALUE(price) AS last_price FROM given GROUP BY shop;
+SELECT UPPER(shop) AS s, total / n AS mean
+  FROM (SELECT shop, SUM(price) AS total, COUNT(*) AS n FROM given WHERE kind = 'sale' GROUP BY shop) WHERE n > 3;
+SELECT shop, item FROM given GROUP BY shop, item;
+SELECT item FROM given GROUP BY item HAVING item > 2;
+SELECT k, COUNT(*) AS n FROM (SELECT shop AS k FROM given UNION ALL SELECT kind FROM given) GROUP BY k;
+SELECT shop, MAX(n) AS peak FROM (
+  SELECT shop, COUNT(*) AS n FROM TABLE(TUMBLE(TABLE given, DESCRIPTOR(ts), INTERVAL '1' MINUTE))
+  GROUP BY shop, window_start, window_end) GROUP BY shop;
+SELECT a.shop, SUM(b.price) AS total FROM given a JOIN given b ON a.item = b.id GROUP BY a.shop;
+"""
+
+# The columns of the results, the partition and the order, and the condition.
+TOPS = [
+    ("shop, id, n", "PARTITION BY shop ORDER BY price DESC", "n <= 3"),
+    ("shop, id", "PARTITION BY shop ORDER BY price DESC", "n <= 3"),
+    ("shop, id", "PARTITION BY shop ORDER BY price", "n < 3"),
+    ("id, n", "ORDER BY item DESC, price ASC NULLS LAST", "n <= 5"),
+    ("id, item, n", "PARTITION BY kind ORDER BY item", "4 >= n"),
+    ("shop, id", "PARTITION BY shop ORDER BY id DESC", "n = 2"),
+    ("shop, id, n", "PARTITION BY shop ORDER BY id DESC", "n BETWEEN 2 AND 3"),
+    ("shop, id", "PARTITION BY shop ORDER BY id DESC", "n <= 4 AND price > 40"),
+    ("id, n * 10 AS points", "PARTITION BY MOD(id, 2) ORDER BY price * item DESC", "n <= 2"),
+    ("shop, item, id, ts", "PARTITION BY shop, item ORDER BY ts DESC", "n = 1"),
+    ("item, id", "PARTITION BY item ORDER BY PROCTIME() DESC", "n = 1"),
+    ("kind, id, n", "PARTITION BY kind ORDER BY ts DESC", "n <= 4"),
+]
+
+SIDES = """
+WITH sales AS (SELECT * FROM given WHERE kind = 'sale'), offers AS (SELECT * FROM given WHERE kind = 'offer'),
+  keyed AS (SELECT * FROM offers WHERE item IS NOT NULL AND shop IS NOT NULL),
+  prices AS (SELECT id, item, shop, price, ts FROM (
+    SELECT *, ROW_NUMBER() OVER (PARTITION BY item ORDER BY ts DESC) AS n FROM keyed) WHERE n = 1),
+  local_prices AS (SELECT id, item, shop, price, ts FROM (
+    SELECT *, ROW_NUMBER() OVER (PARTITION BY shop, item ORDER BY ts DESC) AS n FROM keyed) WHERE n = 1)
+"""
+
+JOINS = """
+SELECT s.id, o.id AS offer FROM sales s JOIN offers o ON s.item = o.item AND s.shop = o.shop;
+SELECT s.id, o.id AS offer FROM sales s, offers o WHERE s.item = o.item AND s.price > o.price + 40;
+SELECT s.id, o.id AS offer FROM sales s JOIN offers o ON s.item = o.item AND s.shop = o.shop AND s.id < o.id;
+SELECT a.id, c.id AS other FROM sales a JOIN offers b ON a.item = b.id JOIN given c ON b.item = c.id;
+SELECT id, offer FROM (
+  SELECT s.id, o.id AS offer, ROW_NUMBER() OVER (PARTITION BY s.id ORDER BY o.price, o.id) AS n
+  FROM sales s JOIN offers o ON s.item = o.item) WHERE n <= 1;
+SELECT s.id, p.id AS offer FROM sales s JOIN prices FOR SYSTEM_TIME AS OF s.ts AS p ON s.item = p.item;
+SELECT s.id, p.id AS offer, p.ts FROM sales s LEFT JOIN prices FOR SYSTEM_TIME AS OF s.ts AS p ON p.item = s.item;
+SELECT s.id, p.id AS offer FROM sales s LEFT JOIN prices FOR SYSTEM_TIME AS OF s.ts AS p
+  ON s.item = p.item AND s.shop <> p.shop;
+SELECT s.id, p.id AS replaced FROM sales s JOIN prices FOR SYSTEM_TIME AS OF s.ts AS p
+  ON s.item = p.item AND s.shop = p.shop;
+SELECT s.id, p.id AS offer FROM sales s JOIN local_prices FOR SYSTEM_TIME AS OF s.ts AS p
+  ON s.item = p.item AND s.shop = p.shop AND s.price < p.price;
+SELECT TUMBLE_START(s.ts, INTERVAL '2' MINUTE) AS began, SUM(p.price) AS total
+  FROM sales s JOIN prices FOR SYSTEM_TIME AS OF s.ts AS p ON s.item = p.item
+  GROUP BY TUMBLE(s.ts, INTERVAL '2' MINUTE);
+"""
+
+
+def record(number: int, chance: random.Random) -> str:
+    """Times are a little out of order, and some are equal."""
+    second = 10 * (number // 2 + chance.randrange(3))
+    row = {
+        "id": number,
+        "kind": chance.choice(["sale", "offer"]),
+        "shop": chance.choice(["north", "south", "west", "north", "south", "west", None]),
+        "item": chance.choice([1, 2, 3, 4, 5, 6, None]),
+        "price": chance.choice([None, *(chance.randrange(1, 40) * 2.25 for _ in range(9))]),
+        "ts": f"2026-03-01 09:{second // 60:02}:{second % 60:02}",
+    }
+    return json.dumps(row)
+
+
+def statements(text: str) -> list[str]:
+    return [" ".join(statement.split()) for statement in text.split(";") if statement.strip()]
+
+
+def changes() -> Iterator[Group]:
+    chance = random.Random(2)
+    records = [record(number, chance) for number in range(60)]
+    numbered = "SELECT {} FROM (SELECT *, ROW_NUMBER() OVER ({}) AS n FROM given) WHERE {}"
+    joins = [f"{statements(SIDES)[0]} {join}" for join in statements(JOINS)]
+    yield Group(COLUMNS, records, statements(GROUPS) + [numbered.format(*top) for top in TOPS] + joins, write=CHANGES)
