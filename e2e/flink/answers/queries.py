@@ -8,6 +8,7 @@ from collections.abc import Iterable, Iterator
 from e2e.flink.answers.changes import changes
 from e2e.flink.answers.group import CSV, JSON, Group, Value, each, group, items, product
 from e2e.flink.answers.library import calendar, encodings, json_functions, searches, trigonometry
+from e2e.flink.answers.nested import nested
 
 
 def texts() -> Iterator[Group]:
@@ -354,5 +355,5 @@ def written_formats() -> Iterator[Group]:
 def groups() -> Iterator[Group]:
     for part in [texts, numbers, times, aggregates, read_formats, written_formats, earlier_rows]:
         yield from part()
-    for part in [trigonometry, encodings, searches, calendar, json_functions, changes]:
+    for part in [trigonometry, encodings, searches, calendar, json_functions, changes, nested]:
         yield from part()

@@ -14,9 +14,13 @@ use serde::{Deserialize, Serialize};
 use crate::expression::compare::without_negative_zero;
 use crate::expression::digits::{divide, number, real, too_large};
 use crate::expression::{Expression, Fault};
+use crate::nested;
 use crate::rows::{Rows, Scalar, scalar};
 use crate::state::{Key, StateValue};
 use crate::types::Type;
+
+/// The size of the largest record.
+const COLLECTED_BYTES_MAX: usize = 10 << 20;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Aggregate {
@@ -29,6 +33,8 @@ pub(crate) enum Aggregate {
     Max,
     First,
     Last,
+    /// An array of all values, in the order of their rows.
+    Collect,
     Variance {
         is_sample: bool,
     },
@@ -80,8 +86,8 @@ pub(crate) struct State {
     real: f64,
     /// The sum of the squared differences from the mean. `ExponentialAverage` has the sum of the weights.
     spread: f64,
-    /// The encoded value of a function that returns one of its arguments.
-    value: Option<Box<[u8]>>,
+    /// The encoded value of a function that returns one of its arguments, or the array of `Collect`.
+    value: Option<Vec<u8>>,
     seen: Option<Box<SeenValues>>,
 }
 
@@ -189,7 +195,8 @@ impl Aggregator {
     fn accumulate(&self, state: &mut State, values: &Values, row: usize) {
         let array = values.array();
         let function = self.call.function;
-        let is_positional = matches!(function, Aggregate::First | Aggregate::Last);
+        let is_positional =
+            matches!(function, Aggregate::First | Aggregate::Last | Aggregate::Collect);
         if function != Aggregate::CountAll
             && array.is_null(row)
             && (!is_positional || self.call.ignores_nulls)
@@ -202,6 +209,9 @@ impl Aggregator {
         }
         let mut one = State::with_count(1);
         match values {
+            _ if function == Aggregate::Collect => {
+                one.value = Some(nested::append(Vec::new(), &scalar(array, row)))
+            }
             Values::Encoded(..) if array.is_null(row) => {}
             Values::Encoded(_, encoded) => {
                 let value = encoded.row(row).data();
@@ -234,8 +244,8 @@ impl Aggregator {
         match (self.call.function, &state.value) {
             (Aggregate::First, _) => state.count == 0,
             (Aggregate::Last, _) | (_, None) => true,
-            (Aggregate::Min, Some(value)) => later < &**value,
-            (_, Some(value)) => &**value < later,
+            (Aggregate::Min, Some(value)) => later < value.as_slice(),
+            (_, Some(value)) => value.as_slice() < later,
         }
     }
 
@@ -251,6 +261,12 @@ impl Aggregator {
         }
         match self.call.function {
             Aggregate::CountAll | Aggregate::Count => {}
+            Aggregate::Collect => {
+                let array = state.value.get_or_insert_default();
+                array.extend(later.value.iter().flatten());
+                state.is_too_large |= later.is_too_large || COLLECTED_BYTES_MAX < array.len();
+                array.truncate(if state.is_too_large { 0 } else { array.len() });
+            }
             Aggregate::Sum | Aggregate::Average => {
                 let sum = state.whole.checked_add(later.whole);
                 state.is_too_large |= later.is_too_large || sum.is_none();
@@ -308,6 +324,12 @@ impl Aggregator {
         }
         if state.count == 0 {
             return Ok(Scalar::Null);
+        }
+        if *function == Aggregate::Collect {
+            let array = state.value.clone().filter(|_| !state.is_too_large);
+            return array
+                .map(Scalar::Bytes)
+                .ok_or_else(|| Fault::new("the values of a group have more than 10 MiB"));
         }
         if state.is_too_large {
             return Err(too_large(kind));
@@ -393,7 +415,7 @@ impl Sliding {
                 if let Some(after) = self.older.last_mut() {
                     aggregator.merge(&mut row, after);
                     if row.value.is_some() && row.value == after.value {
-                        after.value = Some(Box::default());
+                        after.value = Some(Vec::new());
                     }
                 }
                 self.older.push(row);

@@ -105,6 +105,13 @@ fn are_close(found: &str, want: &str, tolerance: f64) -> bool {
     parts(found).len() == parts(want).len() && parts(found).iter().zip(&parts(want)).all(is_close)
 }
 
+fn sorted_words(text: &str) -> Vec<&str> {
+    let mut words: Vec<&str> =
+        text.split(|it: char| !it.is_alphanumeric()).filter(|it| !it.is_empty()).collect();
+    words.sort_unstable();
+    words
+}
+
 /// The row of the manual's table of differences that explains why a result is not Flink's.
 fn reason(
     group: &Group,
@@ -145,6 +152,18 @@ fn reason(
                 && !has(select, &["DAY", "HOUR", "MINUTE", "SECOND"])
                 && has(record, &["-01 ", "-01\"", "2021-01-03"]),
             "CEIL of a first day",
+        ),
+        (
+            (select.contains("MAP") || group.columns.contains("MAP"))
+                && sorted_words(found) == sorted_words(want),
+            "the order of a map",
+        ),
+        (found == "null" && want == r#"{"EXPR$0":null,"EXPR$1":null}"#, "a ROW of NULLs"),
+        (
+            group.columns == "x ARRAY<INT>"
+                && group.read.contains("ignore")
+                && has(record, &["[{", "[["]),
+            "an array in place of a number",
         ),
         (select.contains("p.id AS replaced"), "temporal joins"),
         (found == "null" && want.contains("+1705471-09-27"), "TO_DATE without a match"),

@@ -133,10 +133,10 @@ impl<'a> Reading<'a> {
     }
 
     fn json_value(&self, text: &str, column: usize) -> Result<Scalar, String> {
-        let convert = match self.flink {
-            Some(_) => flink::from_json,
-            None if self.is_exact => exact::from_json,
-            None => json::scalar,
+        let convert = |text, column| match self.flink {
+            Some(rules) => flink::from_json(text, column, &rules.options),
+            None if self.is_exact => exact::from_json(text, column),
+            None => json::scalar(text, column),
         };
         convert(text, &self.columns[column]).or_else(|error| self.or_null(error, text, column))
     }
@@ -149,14 +149,16 @@ impl<'a> Reading<'a> {
         if let Some(problems) = &self.problems {
             problems.borrow_mut().extend(table::problem_of_fields(fields, self.columns));
         }
-        let convert = match self.flink {
-            Some(_) => flink::from_text,
-            None if self.is_exact => exact::from_text,
-            None => from_text,
+        let convert = |text: &str, column: &InputColumn| match self.flink {
+            Some(rules) => flink::from_text(text, column, &rules.options),
+            None if self.is_exact => exact::from_text(text, column),
+            None => from_text(text, column),
         };
         let field = |column: usize| texts.get(self.positions[column]).copied().flatten();
         let value = |(at, column): (usize, &InputColumn)| match field(at) {
-            Some(text) if column.kind.is_text() || !text.trim().is_empty() => {
+            Some(text)
+                if column.kind.is_text() || column.kind.is_nested() || !text.trim().is_empty() =>
+            {
                 convert(text, column).or_else(|error| self.or_null(error, text, at))
             }
             _ => Ok(Scalar::Null),

@@ -29,6 +29,7 @@ mod expression;
 mod flink_answers;
 mod flink_format;
 mod input;
+mod nested;
 mod operator;
 mod output;
 mod plan;

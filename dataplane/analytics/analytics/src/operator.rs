@@ -31,6 +31,7 @@ pub(crate) mod sort;
 pub(crate) mod stagger;
 pub(crate) mod temporal_join;
 pub(crate) mod top_rows;
+pub(crate) mod unnest;
 mod waiting_events;
 pub(crate) mod watermark;
 pub(crate) mod window;

@@ -1,6 +1,7 @@
 //! Writes rows as records.
 
 mod flink;
+mod flink_value;
 
 use arrow_array::cast::AsArray;
 use arrow_array::{Array, Int64Array, LargeStringArray};
@@ -10,8 +11,9 @@ use crate::relation::{Column, Relation};
 use crate::rows::{Rows, Scalar, array, scalar};
 use crate::time::write_timestamp;
 use crate::types::Type;
+pub(crate) use flink::Member;
 pub use flink::TableWriter;
-pub(crate) use flink::{Member, TimeForm};
+pub(crate) use flink_value::TimeForm;
 
 /// The format of a row in a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -167,7 +169,7 @@ impl<'a> ColumnWriter<'a> {
                     Scalar::Boolean(value) => {
                         out.extend_from_slice(if value { b"true" } else { b"false" })
                     }
-                    Scalar::Bytes(bytes) => {
+                    Scalar::Bytes(bytes) if !column.kind.is_nested() => {
                         write_text(&STANDARD.encode_to_string(bytes), format, out)
                     }
                     value if column.kind.is_number() => {

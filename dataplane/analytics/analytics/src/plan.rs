@@ -368,9 +368,16 @@ impl Catalog {
         let filled: Vec<usize> = match columns {
             None => (0..relation.columns.len()).collect(),
             Some(names) => {
-                let position = |name: &Name| {
-                    let found = relation.columns.iter().position(|it| it.name == name.text);
-                    found.ok_or_else(|| {
+                let positions = |name: &Name| {
+                    // A `ROW` of Flink SQL stands for its members.
+                    let is_named = |at: &usize| {
+                        let rest = relation.columns[*at].name.strip_prefix(&name.text);
+                        rest.is_some_and(|it| {
+                            it.is_empty() || self.dialect == Dialect::Flink && it.starts_with('.')
+                        })
+                    };
+                    let found: Vec<usize> = (0..relation.columns.len()).filter(is_named).collect();
+                    Some(found).filter(|it| !it.is_empty()).ok_or_else(|| {
                         let error = SqlError::new(format!(
                             "the stream {} has no column {}",
                             relation.name, name.text
@@ -379,20 +386,22 @@ impl Catalog {
                         scope::hint_of_case(error.at(name.span), &name.text, names, self.dialect)
                     })
                 };
-                let filled =
-                    names.iter().map(position).collect::<Result<Vec<usize>, SqlError>>()?;
+                let filled = names.iter().map(positions).collect::<Result<Vec<_>, SqlError>>()?;
                 let is_repeated = |at: &usize| filled[..*at].contains(&filled[*at]);
                 if let Some(at) = (0..filled.len()).find(is_repeated) {
                     let message = format!("the column {} is named twice", names[at].text);
                     return Err(SqlError::new(message).at(names[at].span));
                 }
-                filled
+                filled.concat()
             }
         };
-        if filled.len() != planned.columns.len() {
+        let results = Expression::columns(planned.columns.iter().map(|it| &it.column.kind));
+        let targets: Vec<&Column> = filled.iter().map(|at| &relation.columns[*at]).collect();
+        let results = flink::values_for_members(results, &targets);
+        if filled.len() != results.len() {
             return Err(SqlError::new(format!(
                 "the query returns {}, but INSERT expects {} of {}",
-                count(planned.columns.len(), "column"),
+                count(results.len(), "column"),
                 count(filled.len(), "column"),
                 relation.name
             ))
@@ -402,7 +411,7 @@ impl Catalog {
             let Some(from) = filled.iter().position(|filled| *filled == at) else {
                 return Ok(Expression::literal(column.kind.clone(), Scalar::Null));
             };
-            let value = Expression::column(from, planned.columns[from].column.kind.clone());
+            let (from, value) = results[from].clone();
             let place = planned.places.get(from).copied().unwrap_or(target.span);
             if !self.fits_texts && column.kind.covers_text(&value.kind) {
                 return Ok(value);
@@ -418,7 +427,10 @@ impl Catalog {
         let mut columns = values.collect::<Result<Vec<Expression>, SqlError>>()?;
         let changes = retraction.map(|it| {
             columns.push(Expression::column(planned.columns.len(), Type::Boolean));
-            let key = filled.iter().zip(&planned.columns).filter(|(_, it)| it.key_part.is_some());
+            let key = filled
+                .iter()
+                .zip(&results)
+                .filter(|(_, (from, _))| planned.columns[*from].key_part.is_some());
             flink::WrittenChanges { clause: it.column.name, key: key.map(|(at, _)| *at).collect() }
         });
         let plan = Plan::Project { input: Box::new(planned.plan), columns, time: None };

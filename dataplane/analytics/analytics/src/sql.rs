@@ -6,6 +6,7 @@
 pub(crate) mod dialect;
 pub(crate) mod flink;
 mod json;
+mod nested;
 mod parser;
 mod query;
 mod reserved;
@@ -177,6 +178,11 @@ pub(crate) enum Source {
     /// `TABLE(TUMBLE(TABLE name, DESCRIPTOR(time), INTERVAL '1' MINUTE))` of Flink SQL
     Windows(Box<flink::WindowedSource>),
     Matches(Box<flink::MatchRecognize>),
+    /// `UNNEST(value)` of Flink SQL
+    Unnest {
+        value: Box<Expr>,
+        alias: Option<Alias>,
+    },
     /// `source FOR SYSTEM_TIME AS OF time` of Flink SQL
     AsOf {
         source: Box<Source>,
@@ -196,7 +202,10 @@ impl Source {
             Source::Relation { name, .. } => vec![name.text.clone()],
             Source::Query { query, .. } | Source::Function { cursor: query, .. } => query.streams(),
             Source::Join { left, right, .. } => [left.streams(), right.streams()].concat(),
-            Source::Windows(_) | Source::Matches(_) | Source::AsOf { .. } => Vec::new(),
+            Source::Windows(_)
+            | Source::Matches(_)
+            | Source::Unnest { .. }
+            | Source::AsOf { .. } => Vec::new(),
         }
     }
 

@@ -4,6 +4,7 @@
 //! types to handle. The range of a narrower type is checked when a value is converted to it.
 
 use std::fmt;
+use std::mem::discriminant;
 
 use arrow_schema::{DataType, Field, Fields};
 
@@ -48,6 +49,10 @@ pub enum Type {
     },
     /// The result of a function that parses lines: texts with these names, which become values of these types.
     Record(Vec<(String, Type)>),
+    /// This and the following are the nested types of Flink SQL. Their values are [encoded as bytes](crate::nested).
+    Array(Box<Type>),
+    Map(Box<[Type; 2]>),
+    Row(Vec<(String, Type)>),
 }
 
 /// A unit of time.
@@ -93,13 +98,34 @@ impl Type {
             }
             Type::Real | Type::Double => DataType::Float64,
             Type::Char(_) | Type::Varchar(_) => DataType::LargeUtf8,
-            Type::Binary(_) => DataType::LargeBinary,
+            Type::Binary(_) | Type::Array(_) | Type::Map(_) | Type::Row(_) => DataType::LargeBinary,
             Type::Record(names) => {
                 let field =
                     |(name, _): &(String, Type)| Field::new(name, DataType::LargeUtf8, true);
                 DataType::Struct(names.iter().map(field).collect::<Fields>())
             }
         }
+    }
+
+    /// The types of the parts of a nested value, which repeat in this order. `None` for other types.
+    pub(crate) fn parts(&self) -> Option<Vec<&Type>> {
+        match self {
+            Type::Array(element) => Some(vec![element]),
+            Type::Map(entry) => Some(entry.iter().collect()),
+            Type::Row(fields) => Some(fields.iter().map(|(_, kind)| kind).collect()),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn is_nested(&self) -> bool {
+        matches!(self, Type::Array(_) | Type::Map(_) | Type::Row(_))
+    }
+
+    /// The pairs of parts, if both are nested types of the same kind and size.
+    pub(crate) fn paired_parts<'a>(&'a self, other: &'a Type) -> Option<Vec<(&'a Type, &'a Type)>> {
+        let (parts, others) = (self.parts()?, other.parts()?);
+        let is_alike = discriminant(self) == discriminant(other) && parts.len() == others.len();
+        is_alike.then(|| parts.into_iter().zip(others).collect())
     }
 
     /// The number of bits of an integer type.
@@ -185,6 +211,16 @@ impl Type {
                 }
             }
             (Type::Binary(one), Type::Binary(other)) => Type::Binary(*one.max(other)),
+            (Type::Array(one), Type::Array(other)) => Type::Array(Box::new(one.common(other)?)),
+            (Type::Map(one), Type::Map(other)) => {
+                Type::Map(Box::new([one[0].common(&other[0])?, one[1].common(&other[1])?]))
+            }
+            (Type::Row(one), Type::Row(other)) if one.len() == other.len() => {
+                let field = |((name, one), (_, other)): (&(String, Type), &(String, Type))| {
+                    Some((name.clone(), one.common(other)?))
+                };
+                Type::Row(one.iter().zip(other).map(field).collect::<Option<_>>()?)
+            }
             _ => return None,
         })
     }
@@ -211,6 +247,13 @@ impl fmt::Display for Type {
             Type::Timestamp => f.write_str("TIMESTAMP"),
             Type::Interval { .. } => f.write_str("INTERVAL"),
             Type::Record(_) => f.write_str("a record"),
+            Type::Array(element) => write!(f, "ARRAY<{element}>"),
+            Type::Map(entry) => write!(f, "MAP<{}, {}>", entry[0], entry[1]),
+            Type::Row(fields) => {
+                let fields: Vec<String> =
+                    fields.iter().map(|(name, kind)| format!("{name} {kind}")).collect();
+                write!(f, "ROW<{}>", fields.join(", "))
+            }
         }
     }
 }

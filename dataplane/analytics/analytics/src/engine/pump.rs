@@ -142,6 +142,7 @@ impl Pump {
                 Box::new(RunningGroups::new(keys, calls, *ttl_millis, storage))
             }
             Plan::TopRows { settings, .. } => Box::new(TopRows::new(settings, storage)),
+            Plan::Unnest { unnest, .. } => Box::new(unnest.clone()),
             Plan::TemporalJoin { settings, .. } => Box::new(TemporalJoin::new(settings, storage)),
             Plan::Number { numbering, .. } => Box::new(SameTime::new(numbering.clone(), storage)),
         };

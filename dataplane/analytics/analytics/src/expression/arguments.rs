@@ -14,6 +14,7 @@ use arrow_array::{
 use fancy_regex::Regex;
 
 use super::{Fault, Value, check_size};
+use crate::rows::{Scalar, array, scalar};
 use crate::types::Type;
 
 pub(crate) struct Arguments<'a> {
@@ -108,6 +109,25 @@ impl<'a> Arguments<'a> {
         function: impl FnMut(usize) -> Result<Option<Vec<u8>>, Fault>,
     ) -> Result<ArrayRef, Fault> {
         self.collect::<LargeBinaryArray, _>(function)
+    }
+
+    /// Collects the results of a function of single values, which can have any types.
+    pub(crate) fn collect_scalars(
+        &self,
+        function: impl Fn(&[Scalar]) -> Result<Scalar, Fault>,
+    ) -> Result<ArrayRef, Fault> {
+        let (mut results, mut bytes) = (Vec::with_capacity(self.rows), 0);
+        for row in 0..self.rows {
+            let value = |value: &Value| {
+                let (array, is_constant) = value.get();
+                scalar(array, if is_constant { 0 } else { row })
+            };
+            let result = function(&self.values.iter().map(value).collect::<Vec<Scalar>>())?;
+            bytes += result.heap_bytes();
+            check_size(bytes, self.rows)?;
+            results.push(result);
+        }
+        Ok(array(self.kind, results))
     }
 
     /// As [`collect`](Self::collect) for floating-point numbers. NaN and infinity are errors.

@@ -49,6 +49,11 @@ pub(crate) fn can_cast(from: &Type, to: &Type) -> bool {
 /// True if CAST of Flink SQL converts values of one type to another.
 pub(crate) fn can_cast_flink(from: &Type, to: &Type) -> bool {
     match (from, to) {
+        (from, to) if let Some(pairs) = from.paired_parts(to) => {
+            pairs.into_iter().all(|(from, to)| can_cast_flink(from, to))
+        }
+        (from, to) if from.is_nested() => to.is_text(),
+        (from, to) if to.is_nested() => *from == Type::Null,
         (Type::Boolean, to) if to.is_number() => true,
         (from, Type::Boolean) if from.is_number() => true,
         (from, Type::Binary(_)) if from.is_text() => true,
@@ -64,6 +69,9 @@ pub(crate) fn can_assign(from: &Type, to: &Type) -> bool {
         || from.is_number() && to.is_number()
         || from.is_text() && to.is_text()
         || matches!((from, to), (Type::Binary(_), Type::Binary(_)))
+        || from
+            .paired_parts(to)
+            .is_some_and(|pairs| pairs.into_iter().all(|(from, to)| can_assign(from, to)))
 }
 
 /// Converts all values of an array.
@@ -114,8 +122,12 @@ pub(crate) fn convert(
     let converted = (0..values.len()).map(|row| {
         let value = scalar(&values, row);
         match conversion {
-            Conversion::Cast | Conversion::Assign => one(value, from, to, conversion),
-            Conversion::Flink => flink::cast::cast(value, from, to),
+            Conversion::Cast | Conversion::Assign if !from.is_nested() => {
+                one(value, from, to, conversion)
+            }
+            Conversion::Cast | Conversion::Assign | Conversion::Flink => {
+                flink::cast::cast(value, from, to)
+            }
             Conversion::FlinkOrNull => {
                 Ok(flink::cast::cast(value, from, to).unwrap_or(Scalar::Null))
             }
@@ -254,6 +266,7 @@ pub(crate) fn shown(value: &Scalar, kind: &Type) -> String {
         (Scalar::Double(number), Type::Real) => format!("{:?}", *number as f32),
         (Scalar::Double(number), _) => format!("{number:?}"),
         (Scalar::Text(text), _) => text.clone(),
+        (Scalar::Bytes(bytes), kind) if kind.is_nested() => flink::cast::nested_text(bytes, kind),
         (Scalar::Bytes(bytes), _) => bytes.iter().map(|byte| format!("{byte:02X}")).collect(),
     }
 }

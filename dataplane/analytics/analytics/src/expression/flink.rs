@@ -4,6 +4,7 @@
 
 pub(crate) mod calendar;
 pub(crate) mod cast;
+pub(crate) mod collection;
 pub(crate) mod encoding;
 pub(crate) mod json;
 pub(crate) mod json_path;

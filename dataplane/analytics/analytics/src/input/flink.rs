@@ -7,10 +7,11 @@ use crate::expression::convert::{parse_exact, parsed};
 use crate::expression::decimal_digits::DecimalDigits;
 use crate::expression::flink::cast::{exact_number, float};
 use crate::expression::flink::json::compact;
+use crate::expression::flink::json_path::{items, members};
 use crate::flink_format::FormatOptions;
 use crate::rows::Scalar;
-use crate::time;
 use crate::types::Type;
+use crate::{nested, time};
 
 #[derive(Debug)]
 pub(crate) struct FlinkRules {
@@ -46,24 +47,75 @@ impl FlinkRules {
 }
 
 /// Converts a value of JSON.
-pub(super) fn from_json(text: &str, column: &InputColumn) -> Result<Scalar, String> {
-    let kind = &column.kind;
-    let value = match text.as_bytes().first() {
-        Some(b'n') => Some(Scalar::Null),
-        Some(b'"') => serde_json::from_str::<String>(text).ok().and_then(|it| value_of(&it, kind)),
-        Some(b'{' | b'[') if kind.is_text() => compact(text).map(Scalar::Text),
-        Some(b'-' | b'0'..=b'9') if kind.digits().is_some() => {
+pub(super) fn from_json(
+    text: &str,
+    column: &InputColumn,
+    options: &FormatOptions,
+) -> Result<Scalar, String> {
+    json_value(text, &column.kind, options).ok_or_else(|| mismatch(column, text))
+}
+
+fn json_value(text: &str, kind: &Type, options: &FormatOptions) -> Option<Scalar> {
+    let part = |text: &str, kind: &Type| {
+        json_value(text, kind, options).or(options.ignores_errors.then_some(Scalar::Null))
+    };
+    match (text.as_bytes().first(), kind) {
+        (Some(b'n'), _) => Some(Scalar::Null),
+        (_, Type::Array(element)) => Some(nested::encode(
+            &items(text)?.into_iter().map(|it| part(it, element)).collect::<Option<Vec<_>>>()?,
+        )),
+        (_, Type::Map(entry)) => {
+            let pair = |(key, value): (String, &str)| {
+                Some([value_of(&key, &entry[0])?, part(value, &entry[1])?])
+            };
+            Some(nested::encode_map(
+                members(text)?.into_iter().map(pair).collect::<Option<Vec<_>>>()?.as_flattened(),
+            ))
+        }
+        (_, Type::Row(fields)) => {
+            let members = members(text)?;
+            let field = |(name, kind): &(String, Type)| match members
+                .iter()
+                .rfind(|(key, _)| key == name)
+            {
+                Some((_, value)) => part(value, kind),
+                None => (!options.needs_all_members).then_some(Scalar::Null),
+            };
+            Some(nested::encode(&fields.iter().map(field).collect::<Option<Vec<_>>>()?))
+        }
+        (Some(b'"'), _) => {
+            serde_json::from_str::<String>(text).ok().and_then(|it| value_of(&it, kind))
+        }
+        (Some(b'{' | b'['), _) if kind.is_text() => compact(text).map(Scalar::Text),
+        (Some(b'-' | b'0'..=b'9'), _) if kind.digits().is_some() => {
             DecimalDigits::parse(text).and_then(|digits| exact_number(&digits, kind))
         }
-        _ if matches!(kind, Type::Binary(_)) => None,
+        (_, Type::Binary(_)) => None,
         _ => value_of(text, kind),
-    };
-    value.ok_or_else(|| mismatch(column, text))
+    }
 }
 
 /// Converts a field of CSV.
-pub(super) fn from_text(text: &str, column: &InputColumn) -> Result<Scalar, String> {
-    value_of(text, &column.kind).ok_or_else(|| mismatch(column, text))
+pub(super) fn from_text(
+    text: &str,
+    column: &InputColumn,
+    options: &FormatOptions,
+) -> Result<Scalar, String> {
+    let value = match &column.kind {
+        Type::Array(element) => {
+            let part = |text: &str| match options.null_literal.as_deref() == Some(text) {
+                true => Some(Scalar::Null),
+                false => value_of(text, element).or(options.ignores_errors.then_some(Scalar::Null)),
+            };
+            text.split(&*options.member_delimiter)
+                .filter(|_| !text.is_empty())
+                .map(part)
+                .collect::<Option<Vec<_>>>()
+                .map(|it| nested::encode(&it))
+        }
+        kind => value_of(text, kind),
+    };
+    value.ok_or_else(|| mismatch(column, text))
 }
 
 fn value_of(text: &str, kind: &Type) -> Option<Scalar> {

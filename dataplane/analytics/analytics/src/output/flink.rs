@@ -3,19 +3,13 @@
 use std::io::Write;
 
 use arrow_array::Array;
-use arrow_array::cast::AsArray;
-use arrow_array::types::Decimal128Type;
 use arrow_buffer::NullBuffer;
-use base64_simd::STANDARD;
 
-use super::{ColumnWriter, OutputFormat, write_text};
-use crate::expression::convert::shown;
-use crate::expression::decimal_digits::DecimalDigits;
-use crate::expression::flink::cast::{float_text, time_text};
+use super::flink_value::{TimeForm, ValueFormat, is_plain_ascii, write_json_text};
+use super::{ColumnWriter, OutputFormat};
 use crate::flink_format::FormatOptions;
 use crate::relation::{Column, Relation};
-use crate::rows::{Rows, Scalar, scalar};
-use crate::time::write_timestamp;
+use crate::rows::{Rows, scalar};
 use crate::types::Type;
 
 /// In CSV, a longer text always has quotes.
@@ -78,14 +72,6 @@ enum Content {
     Row(Vec<Member>),
 }
 
-/// What the type of a column says beyond [`Type::Timestamp`].
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct TimeForm {
-    /// The number of digits after the point.
-    pub(crate) precision: u64,
-    pub(crate) has_zone: bool,
-}
-
 impl Member {
     /// Adds a column, to which these names lead. The members of a `ROW` are consecutive.
     pub(crate) fn add(members: &mut Vec<Member>, path: &[String], column: usize, form: TimeForm) {
@@ -106,7 +92,7 @@ impl Member {
 /// Writes the rows of a batch.
 struct BatchWriter<'a> {
     options: &'a FormatOptions,
-    format: OutputFormat,
+    format: ValueFormat<'a>,
     nulls: Vec<Option<&'a NullBuffer>>,
     columns: Vec<ColumnWriter<'a>>,
     /// True for each column of texts that JSON does not have to escape.
@@ -128,7 +114,13 @@ impl TableWriter {
         let columns: Vec<_> = columns.collect();
         let is_plain = columns.iter().map(|it| format == OutputFormat::Json && has_plain_texts(it));
         let is_plain = is_plain.collect();
-        let writer = BatchWriter { options: &self.options, format, nulls, columns, is_plain };
+        let writer = BatchWriter {
+            options: &self.options,
+            format: ValueFormat { options: &self.options, format },
+            nulls,
+            columns,
+            is_plain,
+        };
         let names: usize = relation.columns.iter().map(|column| column.name.len() + 8).sum();
         let mut out = Vec::with_capacity(rows.bytes() + rows.len() * names + SHORT_BYTES);
         let retractions = relation.retractions(rows);
@@ -209,14 +201,11 @@ impl BatchWriter<'_> {
             ColumnWriter::Texts(texts) => write_json_text(texts.value(row), out),
             ColumnWriter::Timestamps(values) => {
                 out.push(b'"');
-                self.write_time(values.value(row), form, out);
+                self.format.write_time(values.value(row), form, out);
                 out.push(b'"');
             }
-            column @ ColumnWriter::Other(_, Column { kind, .. }) => {
-                let quote = (!kind.is_number() && *kind != Type::Boolean).then_some(b'"');
-                out.extend(quote);
-                self.write_value(column, form, row, out);
-                out.extend(quote);
+            ColumnWriter::Other(values, Column { kind, .. }) => {
+                self.format.write_json(&scalar(*values, row), kind, form, out);
             }
         }
     }
@@ -291,58 +280,12 @@ impl BatchWriter<'_> {
         match column {
             ColumnWriter::Integers(values) => write_integer(values.value(row), out),
             ColumnWriter::Texts(values) => out.extend_from_slice(values.value(row).as_bytes()),
-            ColumnWriter::Timestamps(values) => self.write_time(values.value(row), form, out),
-            ColumnWriter::Other(values, Column { kind: Type::Decimal { scale, .. }, .. }) => {
-                self.write_decimal(values.as_primitive::<Decimal128Type>().value(row), *scale, out);
+            ColumnWriter::Timestamps(values) => {
+                self.format.write_time(values.value(row), form, out)
             }
             ColumnWriter::Other(values, Column { kind, .. }) => {
-                out.extend_from_slice(Self::text_of(scalar(*values, row), kind).as_bytes());
+                self.format.write_text(&scalar(*values, row), kind, form, out)
             }
-        }
-    }
-
-    /// The fraction has no zeros at its end.
-    fn write_time(&self, millis: i64, form: TimeForm, out: &mut Vec<u8>) {
-        write_timestamp(millis, out);
-        let end = out.len();
-        if self.options.has_iso_times && self.format == OutputFormat::Json {
-            out[end - " 10:00:00.000".len()] = b'T';
-        }
-        let fraction = &out[end - 3..][..form.precision.min(3) as usize];
-        let last = fraction.iter().rposition(|digit| *digit != b'0');
-        out.truncate(last.map_or(end - 4, |last| end - 2 + last));
-        if form.has_zone {
-            out.push(b'Z');
-        }
-    }
-
-    /// The number has no zeros at its end.
-    fn write_decimal(&self, digits: i128, scale: u8, out: &mut Vec<u8>) {
-        let mut buffer = itoa::Buffer::new();
-        let text = buffer.format(digits);
-        let (whole, fraction) = text.split_at(text.len().saturating_sub(scale.into()));
-        let fraction = fraction.trim_end_matches('0');
-        // Most numbers are at least 1, and no multiple of ten.
-        if whole.ends_with(|it: char| it.is_ascii_digit() && (it != '0' || !fraction.is_empty())) {
-            out.extend_from_slice(whole.as_bytes());
-            out.extend((!fraction.is_empty()).then_some(b'.'));
-            return out.extend_from_slice(fraction.as_bytes());
-        }
-        let digits = DecimalDigits::parse(&format!("{text}e-{scale}")).expect("it is a number");
-        let text = match self.options.has_exponents.unwrap_or(self.format == OutputFormat::Json) {
-            true => digits.decimal_text(),
-            false => digits.plain_text(),
-        };
-        out.extend_from_slice(text.as_bytes());
-    }
-
-    fn text_of(value: Scalar, kind: &Type) -> String {
-        match value {
-            Scalar::Boolean(value) => value.to_string(),
-            Scalar::Double(number) => float_text(number, kind),
-            Scalar::Bytes(bytes) => STANDARD.encode_to_string(bytes),
-            Scalar::Long(millis) if *kind == Type::Time => time_text(millis),
-            value => shown(&value, kind),
         }
     }
 }
@@ -352,10 +295,6 @@ fn has_plain_texts(column: &ColumnWriter<'_>) -> bool {
     let ColumnWriter::Texts(texts) = column else { return false };
     let offsets = texts.value_offsets();
     is_plain_ascii(&texts.value_data()[offsets[0] as usize..offsets[texts.len()] as usize])
-}
-
-fn is_plain_ascii(bytes: &[u8]) -> bool {
-    bytes.is_ascii() && json_scanner::plain_length(bytes) == bytes.len()
 }
 
 #[inline(always)]
@@ -373,29 +312,6 @@ fn write_integer(value: i64, out: &mut Vec<u8>) {
     let end = out.len() + 8 - zeros;
     out.extend_from_slice(&((digits | u64::from_le_bytes([b'0'; 8])) >> (8 * zeros)).to_le_bytes());
     out.truncate(end);
-}
-
-/// Flink also escapes the characters for which Java needs two.
-fn write_json_text(text: &str, out: &mut Vec<u8>) {
-    let is_escaped = |it: char| '\u{ffff}' < it || it < ' ' && !"\n\r\t\u{8}\u{c}".contains(it);
-    if is_plain_ascii(text.as_bytes()) {
-        out.push(b'"');
-        out.extend_from_slice(text.as_bytes());
-        return out.push(b'"');
-    }
-    if !text.contains(is_escaped) {
-        return write_text(text, OutputFormat::Json, out);
-    }
-    out.push(b'"');
-    for part in text.split_inclusive(is_escaped) {
-        let before = part.strip_suffix(is_escaped).unwrap_or(part);
-        let quoted = serde_json::Value::from(before).to_string();
-        out.extend_from_slice(&quoted.as_bytes()[1..quoted.len() - 1]);
-        for unit in part[before.len()..].encode_utf16() {
-            write!(out, "\\u{unit:04X}").expect("writing to memory cannot fail");
-        }
-    }
-    out.push(b'"');
 }
 
 #[cfg(test)]

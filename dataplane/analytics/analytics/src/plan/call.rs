@@ -8,8 +8,8 @@ use sqlparser::ast::{
 use super::bind::Binder;
 use super::literal::text_literal;
 use super::operation::{
-    ArgumentKind, argument, balanced, checked_size, choice, comparison, convert, either, is_null,
-    no_common_type,
+    ArgumentKind, argument, balanced, check_has_order, checked_size, choice, comparison, convert,
+    either, is_null, no_common_type,
 };
 use super::warnings::order_of_times;
 use super::{UserFunction, log_parse};
@@ -22,7 +22,7 @@ use crate::operator::over::WindowFunction;
 use crate::rows::Scalar;
 use crate::sql::Dialect;
 use crate::time::{LETTERS, Pattern, time_of_day};
-use crate::types::{DECIMAL_PRECISION, TEXT_LENGTH_MAX, Type};
+use crate::types::{DECIMAL_PRECISION, STRING, TEXT_LENGTH_MAX, Type};
 
 /// Returns its argument, whose type is another one in the same form.
 pub(super) static SAME: Function = Function { name: "SAME", run: same };
@@ -314,6 +314,11 @@ impl Binder<'_> {
                 needs(argument.kind == Type::Boolean, "conditions")?;
                 Type::Boolean
             }
+            Aggregate::Min | Aggregate::Max => {
+                check_has_order(&argument.kind).map(|()| argument.kind.clone())?
+            }
+            Aggregate::Collect if argument.kind.is_text() => Type::Array(Box::new(STRING)),
+            Aggregate::Collect => Type::Array(Box::new(argument.kind.clone())),
             _ => argument.kind.clone(),
         };
         let argument = match function {

@@ -91,6 +91,7 @@ impl Application {
             Plan::TopRows { settings, .. } => {
                 format!("keep and update the top {}", count(settings.count.unwrap_or(0), "row"))
             }
+            Plan::Unnest { .. } => "make a row for each element".to_owned(),
             Plan::TemporalJoin { .. } => "add the version at the time of each row".to_owned(),
             Plan::Number { numbering, .. } => match numbering.number_max {
                 Some(count) => format!("number the rows of each window, up to {count}"),

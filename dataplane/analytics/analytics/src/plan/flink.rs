@@ -9,12 +9,14 @@ mod calendar;
 mod call;
 mod cast;
 mod changes;
+mod collection;
 mod function;
 mod join;
 mod json;
 mod operator;
 mod options;
 mod pattern;
+mod row;
 mod select;
 mod table;
 mod temporal_join;
@@ -22,6 +24,7 @@ mod temporal_join;
 mod tests;
 mod time;
 mod top;
+mod unnest;
 mod window;
 
 use std::cell::RefCell;
@@ -39,6 +42,7 @@ pub(super) use calendar::{add_months, months_of};
 pub(super) use cast::{converted, is_cast_for_column};
 pub(super) use changes::{WrittenChanges, check_no_changes};
 use options::{Settings, TableOptions};
+pub(super) use row::{field, row_of_members, values_for_members};
 pub(super) use table::Scan;
 
 /// An application in Flink SQL that can run.

@@ -226,7 +226,22 @@ pub(super) fn comparison(
     left: Expression,
     right: Expression,
 ) -> Result<Expression, SqlError> {
+    let is_equality =
+        [&compare::EQUAL, &compare::NOT_EQUAL, &compare::DISTINCT, &compare::NOT_DISTINCT]
+            .contains(&function);
+    if !is_equality {
+        check_has_order(&left.kind)?;
+    }
     Ok(Expression::call(function, comparable(left, right)?.into(), Type::Boolean))
+}
+
+/// The bytes of nested values are not in the order of their parts.
+pub(super) fn check_has_order(kind: &Type) -> Result<(), SqlError> {
+    match kind.is_nested() {
+        true => Err(SqlError::new(format!("values of type {kind} have no order"))
+            .hint("Compare their parts")),
+        false => Ok(()),
+    }
 }
 
 /// `value IN (items)`

@@ -16,6 +16,7 @@ use crate::operator::rank::Ranking;
 use crate::operator::session::SessionSettings;
 use crate::operator::temporal_join::TemporalSettings;
 use crate::operator::top_rows::TopSettings;
+use crate::operator::unnest::Unnest;
 use crate::operator::watermark::WatermarkSettings;
 use crate::operator::window_group::WindowGroups;
 use crate::operator::windows::Windows;
@@ -161,6 +162,10 @@ pub(crate) enum Plan {
         input: Box<Plan>,
         settings: TopSettings,
     },
+    Unnest {
+        input: Box<Plan>,
+        unnest: Unnest,
+    },
     TemporalJoin {
         input: Box<Plan>,
         settings: TemporalSettings,
@@ -196,6 +201,7 @@ impl Plan {
             | Plan::Sessions { input, .. }
             | Plan::Matches { input, .. }
             | Plan::RunningGroups { input, .. }
+            | Plan::Unnest { input, .. }
             | Plan::TopRows { input, .. }
             | Plan::TemporalJoin { input, .. }
             | Plan::Number { input, .. } => vec![input],

@@ -66,6 +66,7 @@ impl Plan {
             Plan::Filter { input, .. }
             | Plan::Project { input, time: None, .. }
             | Plan::Lookup { input, .. }
+            | Plan::Unnest { input, .. }
             | Plan::Rank { input, .. } => (input, from),
             Plan::Group { input, keys, time_column, .. } => {
                 (input, window::start(&keys[*time_column], last)?)

@@ -8,6 +8,7 @@ use sqlparser::ast::Ident;
 /// The number of columns that an error message lists.
 const COLUMNS_NAMED_MAX: usize = 20;
 
+use super::flink::{self, row_of_members};
 use super::operation::convert;
 use crate::error::SqlError;
 use crate::expression::{Expression, Node};
@@ -137,6 +138,13 @@ impl ScopeSource {
         self.columns[at].merged.clone().unwrap_or_else(|| self.column(at))
     }
 
+    /// The columns for the members of a `ROW`, with the rest of their names.
+    fn members(&self, row: &str) -> Vec<(&str, Expression)> {
+        let rests =
+            self.columns.iter().map(|it| it.column.name.strip_prefix(row)?.strip_prefix('.'));
+        rests.enumerate().filter_map(|(at, rest)| Some((rest?, self.column(at)))).collect()
+    }
+
     pub(super) fn find(&self, name: &str) -> Option<Expression> {
         if name == "ROWTIME" && self.rowtime.is_some() {
             return self.rowtime.clone();
@@ -184,17 +192,8 @@ impl Scope {
         let names = names.collect::<Result<Vec<String>, SqlError>>()?;
         let names: Vec<&str> = names.iter().map(String::as_str).collect();
         let found = match names.as_slice() {
+            _ if self.dialect == Dialect::Flink => self.flink_path(&names),
             [column] => self.column(column),
-            // The members of a ROW are columns whose names have points.
-            [first, rest @ ..] if self.dialect == Dialect::Flink && !rest.is_empty() => {
-                match self.source(first) {
-                    Some(source) => self.column_of(source, &rest.join(".")),
-                    None => self.column(&names.join(".")).map_err(|error| {
-                        let is_source = names.len() == 2 && !self.has_members(first);
-                        if is_source { self.unknown_source(first) } else { error }
-                    }),
-                }
-            }
             [first, second] => match self.source(first) {
                 Some(source) => self.column_of(source, second),
                 None => match self.column(first) {
@@ -255,11 +254,32 @@ impl Scope {
         hint_of_case(error, name, names, self.dialect)
     }
 
-    /// True if there are columns for the members of this `ROW`.
-    fn has_members(&self, row: &str) -> bool {
-        let start = format!("{row}.");
-        let mut columns = self.sources.iter().flat_map(|source| &source.columns);
-        columns.any(|it| it.column.name.starts_with(&start))
+    /// Finds `[source.]column[.field]…`. The members of a `ROW` in a table are columns whose names have points.
+    fn flink_path(&self, names: &[&str]) -> Result<Expression, SqlError> {
+        let source = self.source(names[0]).filter(|_| 1 < names.len());
+        let names = &names[usize::from(source.is_some())..];
+        let column = |name: &str| match source {
+            Some(source) => self.column_of(source, name),
+            None => self.column(name),
+        };
+        let row = |name: &str| {
+            let sources = self
+                .sources
+                .iter()
+                .filter(|it| source.is_none_or(|source| std::ptr::eq(source, *it)));
+            let mut rows = sources.filter_map(|source| row_of_members(&source.members(name)));
+            rows.next().filter(|_| rows.next().is_none())
+        };
+        for count in (1..=names.len()).rev() {
+            let name = names[..count].join(".");
+            if let Some(value) = column(&name).ok().or_else(|| row(&name)) {
+                return names[count..].iter().try_fold(value, |row, name| flink::field(row, name));
+            }
+        }
+        match names {
+            [first, _] if source.is_none() => Err(self.unknown_source(first)),
+            _ => column(&names.join(".")),
+        }
     }
 
     fn column(&self, name: &str) -> Result<Expression, SqlError> {

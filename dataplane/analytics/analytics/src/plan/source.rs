@@ -138,6 +138,18 @@ impl Catalog {
                 rename(&mut part, clause.alias.as_ref())?;
                 Ok(part)
             }
+            Source::Unnest { value, .. } => {
+                Err(SqlError::new("UNNEST must be on the right side of a join")
+                    .at(start(value))
+                    .hint("Write FROM table CROSS JOIN UNNEST(column) AS t (element)"))
+            }
+            Source::Join { left, right, kind, condition }
+                if let Source::Unnest { value, alias } = &**right =>
+            {
+                let left = self.part(left, windows)?;
+                left.check_no_changes("UNNEST")?;
+                self.unnest(left, (value, alias.as_ref()), *kind, condition)
+            }
             Source::Join { left, right, kind, condition } => {
                 let side = |source: &Source| match source {
                     Source::Relation { name, .. } if let Err(error) = self.find(name) => {
@@ -567,7 +579,7 @@ pub(super) fn single(plan: Option<Plan>, columns: Vec<ScopeColumn>) -> PlannedSo
 }
 
 /// Gives a source its alias, and new names to its columns.
-fn rename(part: &mut PlannedSource, alias: Option<&Alias>) -> Result<(), SqlError> {
+pub(super) fn rename(part: &mut PlannedSource, alias: Option<&Alias>) -> Result<(), SqlError> {
     let (Some(Alias { name, columns }), Some(source)) = (alias, part.sources.first_mut()) else {
         return Ok(());
     };

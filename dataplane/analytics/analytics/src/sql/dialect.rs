@@ -11,6 +11,7 @@ use sqlparser::parser::{Parser, ParserError};
 use sqlparser::tokenizer::Token;
 
 use super::json::parse_json_call;
+use super::nested::parse_nested;
 use super::syntax::{function, is_word, take_words};
 
 /// The operator of `STEP(left BY right)`.
@@ -139,7 +140,7 @@ impl Dialect for FlinkDialect {
         if take_words(parser, &["CASE"]) {
             Some(parse_case(parser))
         } else {
-            parse_json_call(parser)
+            parse_json_call(parser).or_else(|| parse_nested(parser))
         }
     }
 

@@ -103,6 +103,7 @@ fn the_pages_name_every_function() {
     let sources = [
         "flink/calendar",
         "flink/call",
+        "flink/collection",
         "flink/function",
         "flink/json",
         "flink/pattern",

@@ -5,12 +5,26 @@ use crate::expression::convert::{Conversion, not_a_value, one, parsed, text};
 use crate::expression::decimal_digits::{DecimalDigits, Rounding};
 use crate::expression::digits::{fits, number, too_large};
 use crate::rows::Scalar;
-use crate::time;
-use crate::types::Type;
+use crate::types::{STRING, Type};
+use crate::{nested, time};
 
 /// Converts a value. A text that is too long is cut, and a number that is too large for its `DECIMAL` is NULL.
 pub(crate) fn cast(value: Scalar, from: &Type, to: &Type) -> Result<Scalar, Fault> {
     match (value, to) {
+        (Scalar::Bytes(bytes), to) if let Some(pairs) = from.paired_parts(to) => {
+            let parts = nested::decode(&bytes).zip(pairs.iter().cycle());
+            let parts = parts
+                .map(|(part, (from, to))| cast(part, from, to))
+                .collect::<Result<Vec<_>, Fault>>()?;
+            Ok(if matches!(to, Type::Map(_)) {
+                nested::encode_map(&parts)
+            } else {
+                nested::encode(&parts)
+            })
+        }
+        (Scalar::Bytes(bytes), to) if from.is_nested() => {
+            text(nested_text(&bytes, from), to, Conversion::Assign)
+        }
         (Scalar::Boolean(value), to) if to.is_number() => number(Scalar::Long(value.into()), 0, to),
         (Scalar::Long(number), Type::Boolean) => Ok(Scalar::Boolean(number != 0)),
         (Scalar::Double(number), Type::Boolean) => Ok(Scalar::Boolean(number != 0.0)),
@@ -38,6 +52,23 @@ pub(crate) fn cast(value: Scalar, from: &Type, to: &Type) -> Result<Scalar, Faul
             Ok(one(value, from, to, Conversion::Assign).unwrap_or(Scalar::Null))
         }
         (value, to) => one(value, from, to, Conversion::Assign),
+    }
+}
+
+/// `[1, 2]`, `{a=1, b=2}` or `(1, a)`
+pub(crate) fn nested_text(bytes: &[u8], kind: &Type) -> String {
+    let kinds = kind.parts().unwrap_or_default();
+    let text = |(part, kind): (Scalar, &&Type)| match cast(part, kind, &STRING) {
+        Ok(Scalar::Text(text)) => text,
+        _ => "NULL".to_owned(),
+    };
+    let texts: Vec<String> = nested::decode(bytes).zip(kinds.iter().cycle()).map(text).collect();
+    match kind {
+        Type::Map(_) => {
+            format!("{{{}}}", texts.chunks(2).map(|it| it.join("=")).collect::<Vec<_>>().join(", "))
+        }
+        Type::Row(_) => format!("({})", texts.join(", ")),
+        _ => format!("[{}]", texts.join(", ")),
     }
 }
 

@@ -162,13 +162,13 @@ pub(super) fn is_scalar(json: &str) -> bool {
     !json.starts_with(['[', '{'])
 }
 
-fn items(json: &str) -> Option<Vec<&str>> {
+pub(crate) fn items(json: &str) -> Option<Vec<&str>> {
     let items = json.starts_with('[').then(|| serde_json::from_str::<Vec<&RawValue>>(json))?;
     Some(items.ok()?.into_iter().map(RawValue::get).collect())
 }
 
 /// The members of an object, in their order.
-fn members(json: &str) -> Option<Vec<(String, &str)>> {
+pub(crate) fn members(json: &str) -> Option<Vec<(String, &str)>> {
     struct MemberVisitor;
     impl<'a> Visitor<'a> for MemberVisitor {
         type Value = Vec<(String, &'a str)>;

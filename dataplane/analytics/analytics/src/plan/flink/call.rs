@@ -13,16 +13,21 @@ use super::select::order_key;
 use super::table::ARRIVAL;
 use super::window::check_time;
 use crate::aggregate::{Aggregate, AggregateCall};
-use crate::error::SqlError;
+use crate::error::{NEEDS_FLINK, SqlError};
 use crate::expression::convert::Conversion;
+use crate::expression::flink::collection::{ARRAY_DISTINCT, ARRAY_JOIN, COUNT_ELEMENTS};
 use crate::expression::{Expression, Node};
 use crate::operator::number::Numbering;
 use crate::operator::over::{Extent, Frame, Position, WindowFunction};
 use crate::plan::bind::{Binder, start};
+use crate::plan::literal::text_literal;
 use crate::plan::scope::ColumnRole;
 use crate::plan::window_call::is_range;
 use crate::rows::Scalar;
-use crate::types::Type;
+use crate::types::{STRING, Type};
+
+/// The aggregate functions whose results have all values.
+const COLLECTING: [&str; 3] = ["ARRAY_AGG", "COLLECT", "LISTAGG"];
 
 fn aggregate(name: &str) -> Option<Aggregate> {
     Some(match name {
@@ -48,7 +53,7 @@ fn check_clauses(name: &str, function: &Function) -> Result<(), SqlError> {
         return Err(SqlError::new(format!("{name} cannot have RESPECT NULLS"))
             .hint("Aggregate functions ignore NULL. Replace NULL with COALESCE"));
     }
-    if !is_aggregate && function.filter.is_some() {
+    if !is_aggregate && !COLLECTING.contains(&name) && function.filter.is_some() {
         return Err(SqlError::new(format!("{name} cannot have FILTER"))
             .hint("Write the condition in WHERE or in CASE"));
     }
@@ -93,6 +98,10 @@ impl Binder<'_> {
         if let Some(column) = self.group_window_column(&name) {
             return column;
         }
+        let is_distinct = list.duplicate_treatment == Some(DuplicateTreatment::Distinct);
+        if COLLECTING.contains(&name.as_str()) {
+            return self.collecting(&name, function, &values, is_distinct);
+        }
         if let Some(aggregate) = aggregate(&name) {
             let aggregate = if is_all { Aggregate::CountAll } else { aggregate };
             let call = self.aggregate(&name, aggregate, &values, true)?;
@@ -102,8 +111,7 @@ impl Binder<'_> {
                 call = filtered(call, self.condition(filter, "FILTER")?);
             }
             // The smallest of the different values is the smallest of all.
-            let is_distinct = list.duplicate_treatment == Some(DuplicateTreatment::Distinct)
-                && !matches!(aggregate, Aggregate::Min | Aggregate::Max);
+            let is_distinct = is_distinct && !matches!(aggregate, Aggregate::Min | Aggregate::Max);
             let Some(window) = &function.over else {
                 call.is_distinct = is_distinct;
                 return Ok(self.aggregated(call));
@@ -140,6 +148,57 @@ impl Binder<'_> {
             }
             (_, Some(_)) => Err(SqlError::new(format!("{name} cannot have a window"))),
             (_, None) => self.flink_function(&name, &values),
+        }
+    }
+
+    /// `ARRAY_AGG(x)`, `COLLECT(x)` and `LISTAGG(text[, separator])`
+    fn collecting(
+        &mut self,
+        name: &str,
+        function: &Function,
+        values: &[&Expr],
+        is_distinct: bool,
+    ) -> Result<Expression, SqlError> {
+        if function.over.is_some() {
+            return Err(
+                SqlError::new(format!("{name} with OVER is not supported")).hint(NEEDS_FLINK)
+            );
+        }
+        let (values, separator) = match (name, values) {
+            ("LISTAGG", [_, separator]) => (&values[..1], self.text(separator)?),
+            _ => (values, text_literal(",")),
+        };
+        let ignores_nulls =
+            name != "ARRAY_AGG" || function.null_treatment == Some(NullTreatment::IgnoreNulls);
+        let mut call = self.aggregate(name, Aggregate::Collect, values, ignores_nulls)?;
+        if let Some(filter) = &function.filter {
+            // The filter turns the other rows into NULL.
+            if !ignores_nulls {
+                return Err(SqlError::new("ARRAY_AGG with FILTER needs IGNORE NULLS").hint(
+                    "Write ARRAY_AGG(x) IGNORE NULLS FILTER (…), or the condition in WHERE",
+                ));
+            }
+            call = filtered(call, self.condition(filter, "FILTER")?);
+        }
+        let element = call.kind.parts().map_or(Type::Null, |parts| parts[0].clone());
+        let array =
+            self.aggregated(AggregateCall { is_distinct: is_distinct && ignores_nulls, ..call });
+        match name {
+            // DISTINCT of an aggregate does not see NULL.
+            "ARRAY_AGG" if is_distinct && !ignores_nulls => {
+                Ok(Expression::call(&ARRAY_DISTINCT, vec![array.clone()], array.kind))
+            }
+            "ARRAY_AGG" => Ok(array),
+            "COLLECT" => Ok(Expression::call(
+                &COUNT_ELEMENTS,
+                vec![array],
+                Type::Map(Box::new([element, Type::Integer])),
+            )),
+            _ if element.is_text() => {
+                Ok(Expression::call(&ARRAY_JOIN, vec![array, separator], STRING))
+            }
+            _ => Err(SqlError::new(format!("LISTAGG needs texts, not {element}"))
+                .hint("Convert them with CAST(… AS STRING)")),
         }
     }
 

@@ -1,6 +1,7 @@
 //! Types and `CAST` of Flink SQL.
 
-use sqlparser::ast::{CastKind, CharacterLength, DataType, ExactNumberInfo, Expr};
+use sqlparser::ast::ArrayElemTypeDef::{AngleBracket, Qualified};
+use sqlparser::ast::{CastKind, CharacterLength, DataType, ExactNumberInfo, Expr, StructField};
 
 use crate::error::SqlError;
 use crate::expression::convert::{Conversion, can_cast_flink};
@@ -39,8 +40,37 @@ pub(super) fn type_of_flink(written: &DataType) -> Result<Type, SqlError> {
         DataType::Custom(name, _) if name.to_string().eq_ignore_ascii_case("TIMESTAMP_LTZ") => {
             Type::Timestamp
         }
+        DataType::Array(AngleBracket(element) | Qualified(element, None)) => {
+            Type::Array(Box::new(type_of_part(element)?))
+        }
+        DataType::Map(key, value, _) => {
+            Type::Map(Box::new([type_of_part(key)?, type_of_part(value)?]))
+        }
+        DataType::Struct(fields, _) => {
+            let field = |it: &StructField| {
+                let name = it.field_name.as_ref().map(|name| name.value.clone());
+                Ok((name.unwrap_or_default(), type_of_part(&it.field_type)?))
+            };
+            Type::Row(fields.iter().map(field).collect::<Result<_, SqlError>>()?)
+        }
         other => type_of(other)?,
     })
+}
+
+/// Texts within nested values are neither cut nor padded.
+fn type_of_part(written: &DataType) -> Result<Type, SqlError> {
+    type_of_flink(written).map(|kind| if kind.is_text() { STRING } else { kind })
+}
+
+/// The form of the first timestamp within a type.
+pub(super) fn inner_time_form(written: &DataType) -> Option<TimeForm> {
+    match written {
+        DataType::Array(AngleBracket(part) | Qualified(part, None)) | DataType::Map(_, part, _) => {
+            inner_time_form(part)
+        }
+        DataType::Struct(fields, _) => fields.iter().find_map(|it| inner_time_form(&it.field_type)),
+        _ => time_form(written),
+    }
 }
 
 /// The precision and the zone of a type of timestamps.

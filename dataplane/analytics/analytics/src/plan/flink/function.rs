@@ -5,6 +5,7 @@ use std::f64::consts;
 use sqlparser::ast::Expr;
 
 use super::cast::converted;
+use super::collection::collection_function;
 use crate::error::{NEEDS_FLINK, SqlError, count};
 use crate::expression::convert::Conversion;
 use crate::expression::flink::regex::{self, JavaPatterns};
@@ -104,6 +105,9 @@ impl Binder<'_> {
         }
         if let Some(call) = self.time_function(name, &values)? {
             return Ok(call);
+        }
+        if let Some(call) = collection_function(name, &values)? {
+            return checked_size(call);
         }
         self.check_constants(name, &values)?;
         let text = |value: &Expression| argument(value.clone(), ArgumentKind::Text);

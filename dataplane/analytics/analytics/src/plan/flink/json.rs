@@ -138,6 +138,12 @@ impl Binder<'_> {
             kind if kind.is_number() => return Ok(as_text(value)),
             Type::Binary(_) => Expression::call(&encoding::TO_BASE64, vec![value], STRING),
             Type::Timestamp => Expression::call(&time::ISO_TEXT, vec![value], STRING),
+            kind if kind.is_nested() => {
+                return Err(SqlError::new(format!(
+                    "JSON functions cannot have a value of type {kind}"
+                ))
+                .hint("Pass its parts to JSON_OBJECT or JSON_ARRAY"));
+            }
             Type::Interval { .. } => return Err(SqlError::new("JSON cannot have an INTERVAL")),
             _ => as_text(value),
         };

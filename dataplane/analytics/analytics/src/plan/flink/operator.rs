@@ -28,6 +28,11 @@ impl Binder<'_> {
                 }
                 column => column?,
             },
+            Expr::Array(array) => self.flink_function("ARRAY", &Vec::from_iter(&array.elem))?,
+            Expr::Tuple(fields) => self.flink_function("ROW", &Vec::from_iter(fields))?,
+            Expr::CompoundFieldAccess { root, access_chain } => {
+                checked_size(self.access(root, access_chain)?)?
+            }
             Expr::Cast { kind, expr, data_type, .. } => self.flink_cast(kind, expr, data_type)?,
             Expr::Between { expr, negated, low, high } => {
                 let holds = between(self.bind(expr)?, self.bind(low)?, self.bind(high)?)?;

@@ -16,6 +16,7 @@ use crate::operator::number::Numbering;
 use crate::operator::over::WindowFunction;
 use crate::operator::top_rows::TopSettings;
 use crate::plan::bind::{Binder, start};
+use crate::plan::operation::check_has_order;
 use crate::plan::scope::{ColumnRole, Scope, ScopeColumn};
 use crate::plan::select::{Planned, Selected, hint_of_alias, items};
 use crate::plan::source::PlannedSource;
@@ -311,5 +312,7 @@ pub(super) fn order_key(
 ) -> Result<(Expression, SortOptions), SqlError> {
     let descending = matches!(options.sort, Some(OrderBySort::Desc));
     let nulls_first = options.nulls_first.unwrap_or(!descending);
-    Ok((binder.only(expr, "ORDER BY")?, SortOptions { descending, nulls_first }))
+    let key = binder.only(expr, "ORDER BY")?;
+    check_has_order(&key.kind).map_err(|error| error.at(start(expr)))?;
+    Ok((key, SortOptions { descending, nulls_first }))
 }

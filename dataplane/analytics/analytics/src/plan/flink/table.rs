@@ -1,13 +1,15 @@
 //! `CREATE TABLE`: the stream of a table, its columns and its event time.
 
-use super::cast::{time_form, type_of_flink};
+use sqlparser::ast::DataType;
+
+use super::cast::{inner_time_form, time_form, type_of_flink};
 use super::options::{Settings, TableOptions};
 use super::{PartitionKey, SinkConnector, TableSink, TableSource, TimeMode, column};
 use crate::error::{NEEDS_FLINK, SqlError};
 use crate::expression::Expression;
 use crate::input::{FlinkRules, InputColumn, InputSchema};
 use crate::operator::watermark::WatermarkSettings;
-use crate::output::{Member, TableWriter};
+use crate::output::{Member, OutputFormat, TableWriter};
 use crate::plan::bind::Binder;
 use crate::plan::scope::{ColumnRole, KeyPart, Scope, ScopeColumn, ScopeSource};
 use crate::plan::{Catalog, Plan};
@@ -58,6 +60,32 @@ fn unknown_connector(table: &Table, options: &TableOptions<'_>) -> SqlError {
     error.hint("Write 'connector' = 'kinesis' and 'stream' = the name of a stream. For a lookup, add a table of this name to referenceDataSources of the resource")
 }
 
+/// The type of a column that the format of its table can have.
+fn stored_type(written: &DataType, options: &TableOptions<'_>) -> Result<Type, SqlError> {
+    fn check(kind: &Type, is_csv: bool, depth: usize) -> Result<(), SqlError> {
+        match kind {
+            Type::Array(_) if is_csv && depth == 0 => {}
+            kind if is_csv && kind.is_nested() => {
+                return Err(SqlError::new(
+                    "CSV cannot have a MAP, nor a nested value within an ARRAY",
+                )
+                .hint("Write 'format' = 'json'"));
+            }
+            Type::Map(entry) if !entry[0].is_text() => {
+                return Err(SqlError::new("in JSON, the keys of a MAP must be texts"));
+            }
+            _ => {}
+        }
+        kind.parts().into_iter().flatten().try_for_each(|part| check(part, is_csv, depth + 1))
+    }
+    let kind = type_of_flink(written)?;
+    // Test cases have tables without a connector, whose rows do not become records.
+    if options.connector.is_some() {
+        check(&kind, options.format == OutputFormat::Csv, 0)?;
+    }
+    Ok(kind)
+}
+
 /// Flink's formats do not look at the length of a type.
 fn without_length(kind: Type) -> Type {
     match kind {
@@ -91,7 +119,8 @@ pub(super) fn source(
             let table = &table.name.text;
             notes.push(format!("the column {name} of the table {table} keeps only milliseconds"));
         }
-        let kind = without_length(type_of_flink(kind).map_err(|error| error.at(column.name.span))?);
+        let kind =
+            without_length(stored_type(kind, options).map_err(|error| error.at(column.name.span))?);
         outermost.push(&path[0]);
         let path = path.iter().map(|name| format!("['{name}']")).collect::<String>();
         columns.push(InputColumn { name, kind, path: Some(format!("${path}")) });
@@ -128,8 +157,8 @@ pub(super) fn sink(
     let (mut columns, mut members) = (Vec::<Column>::new(), Vec::new());
     for it in &table.columns {
         let ColumnContent::Record { path, kind, is_required } = &it.content else { continue };
-        Member::add(&mut members, path, columns.len(), time_form(kind).unwrap_or_default());
-        let kind = type_of_flink(kind).map_err(|error| error.at(it.name.span))?;
+        Member::add(&mut members, path, columns.len(), inner_time_form(kind).unwrap_or_default());
+        let kind = stored_type(kind, options).map_err(|error| error.at(it.name.span))?;
         let kind = if settings.fits_texts || kind.is_text() { kind } else { without_length(kind) };
         columns.push(column(&it.name.text, kind, *is_required));
     }

@@ -3,7 +3,7 @@
 use sqlparser::ast::Expr;
 use sqlparser::tokenizer::Token;
 
-use crate::error::SqlError;
+use crate::error::{NEEDS_FLINK, SqlError};
 use crate::sql::parser::Code;
 use crate::sql::{Alias, Name, Query, Source, View};
 
@@ -71,10 +71,16 @@ impl Code {
             self.expect(&Token::RParen)?;
             return Ok(Source::Query { query, alias: self.alias()? });
         }
-        if self.peek_word("LATERAL") || self.peek_word("UNNEST") {
-            return Err(SqlError::new("a join with the rows of a function is not supported")
-                .at(self.span())
-                .hint("Split the array into records before the SQL reads them: see processing in the documentation"));
+        if self.take_word("UNNEST") {
+            self.expect(&Token::LParen)?;
+            let value = Box::new(self.expression()?);
+            self.expect(&Token::RParen)?;
+            return Ok(Source::Unnest { value, alias: self.alias()? });
+        }
+        if self.peek_word("LATERAL") {
+            return Err(SqlError::new("LATERAL is not supported").at(self.span()).hint(format!(
+                "Use UNNEST for the elements of an array, or ROW_NUMBER for top rows. {NEEDS_FLINK}"
+            )));
         }
         let is_wrapped = self.take_words(&["TABLE"]);
         if is_wrapped {
@@ -198,6 +204,7 @@ impl Source {
             Source::Query { query, .. } | Source::Function { cursor: query, .. } => {
                 query.tables(found);
             }
+            Source::Unnest { .. } => {}
             Source::AsOf { source, .. } => source.tables(found),
             Source::Matches(clause) => clause.source.tables(found),
             Source::Windows(windowed) => windowed.source.tables(found),

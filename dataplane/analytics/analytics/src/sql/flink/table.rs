@@ -1,10 +1,11 @@
 //! The definition of a table in `CREATE TABLE` and `ALTER TABLE`.
 
-use sqlparser::ast::{DataType, Expr};
+use sqlparser::ast::{DataType, Expr, StructField};
 use sqlparser::tokenizer::{Span, Token};
 
 use crate::error::SqlError;
 use crate::sql::Name;
+use crate::sql::nested::parse_type;
 use crate::sql::parser::Code;
 
 /// The parts of a table that `LIKE` can copy.
@@ -255,62 +256,54 @@ fn element(code: &mut Code, table: &mut Table) -> Result<(), SqlError> {
         table.columns.push(TableColumn { name, content });
         return code.skip_comment();
     }
-    let path = vec![name.text.clone()];
-    column(code, name, path, table)
-}
-
-/// Reads the type of a column, and what follows it.
-fn column(
-    code: &mut Code,
-    name: Name,
-    path: Vec<String>,
-    table: &mut Table,
-) -> Result<(), SqlError> {
-    if code.take_word("ROW") {
-        let end = match code.take(&Token::Lt) {
-            true => Token::Gt,
-            false => {
-                code.expect(&Token::LParen)?;
-                Token::RParen
-            }
-        };
-        loop {
-            let member = code.name("the name of a member")?;
-            let path = [path.as_slice(), std::slice::from_ref(&member.text)].concat();
-            let name = Name { text: path.join("."), span: member.span };
-            code.nested(|code| column(code, name, path, table))?;
-            if !code.take(&Token::Comma) {
-                break;
-            }
-        }
-        code.expect(&end)?;
-        code.take_words(&["NOT", "NULL"]);
-        return code.skip_comment();
-    }
-    if let Some(kind) = ["ARRAY", "MAP", "MULTISET"].iter().find(|kind| code.peek_word(kind)) {
-        return Err(SqlError::new(format!("columns of the type {kind} are not supported"))
-            .at(code.span())
-            .hint("Declare the column as STRING, which gets the JSON text, and read it with JSON_VALUE"));
-    }
-    let kind = code.parser.parse_data_type()?;
+    let kind = parse_type(&mut code.parser)?;
     let is_required = code.take_words(&["NOT", "NULL"]);
     code.take_word("NULL");
-    let content = if code.take_word("METADATA") {
+    if code.take_word("METADATA") {
         let key = match code.take_word("FROM") {
             true => code.parser.parse_literal_string()?,
             false => name.text.clone(),
         };
         code.take_word("VIRTUAL");
-        ColumnContent::Metadata { key, kind }
+        table.columns.push(TableColumn {
+            name: name.clone(),
+            content: ColumnContent::Metadata { key, kind },
+        });
     } else {
-        ColumnContent::Record { path, kind, is_required }
-    };
+        add_members(vec![name.text.clone()], name.span, kind, is_required, &mut table.columns);
+    }
     if code.take_words(&["PRIMARY", "KEY"]) {
         code.take_words(&["NOT", "ENFORCED"]);
-        table.primary_key = vec![name.clone()];
+        table.primary_key = vec![name];
     }
-    table.columns.push(TableColumn { name, content });
     code.skip_comment()
+}
+
+/// Adds a column for a value of the records, or one for each member of a `ROW`.
+fn add_members(
+    path: Vec<String>,
+    span: Span,
+    kind: DataType,
+    is_required: bool,
+    columns: &mut Vec<TableColumn>,
+) {
+    let DataType::Struct(fields, _) = kind else {
+        let name = Name { text: path.join("."), span };
+        return columns.push(TableColumn {
+            name,
+            content: ColumnContent::Record { path, kind, is_required },
+        });
+    };
+    for StructField { field_name, field_type, options } in fields {
+        let name = field_name.expect("the parser requires names");
+        add_members(
+            [path.clone(), vec![name.value]].concat(),
+            name.span,
+            field_type,
+            options.is_some(),
+            columns,
+        );
+    }
 }
 
 impl Code {
