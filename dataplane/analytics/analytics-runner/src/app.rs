@@ -338,7 +338,7 @@ outputs: [{name: pages, deliveryStream: {name: lake}}, {name: error_stream, stre
     fn only_a_changelog_takes_results_that_change() {
         let app = |yaml: &str| {
             let planned = App::new(&serde_yaml::from_str(yaml).unwrap(), UnixMillis(0));
-            planned.map_err(|errors| errors.to_string())
+            planned.map_err(|errors| format!("{errors:?}"))
         };
         let plain = FLINK.replace(
             "SELECT page FROM clicks",

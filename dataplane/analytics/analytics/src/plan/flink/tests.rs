@@ -51,7 +51,7 @@ fn errors_say_what_to_write() {
         ("SELECT CAST(NOW() AS STRING) FROM (SELECT COUNT(*) FROM clicks)".to_owned(), "a result and its retraction"),
         ("SELECT userId FROM clicks WHERE ARRAY[id] < ARRAY[2]".to_owned(), "ARRAY<INTEGER> have no order"),
         (
-            (0..20).fold("SELECT id AS x FROM clicks".to_owned(), |inner, _| format!("SELECT ROW(x, x) AS x FROM ({inner})")),
+            (0..12).fold("SELECT id AS x FROM clicks".to_owned(), |inner, _| format!("SELECT ROW(x, x) AS x FROM ({inner})")),
             "more than 1000 parts",
         ),
         ("SELECT userId[1] FROM clicks".to_owned(), "needs an array or a map, not STRING"),
