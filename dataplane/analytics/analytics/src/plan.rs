@@ -6,6 +6,7 @@ mod datatype;
 mod exact;
 mod explain;
 mod flink;
+mod join_condition;
 mod literal;
 mod log_parse;
 mod member;
@@ -14,6 +15,7 @@ mod operation;
 mod operators;
 mod query;
 mod replay;
+mod row;
 mod scope;
 mod select;
 mod source;
@@ -397,7 +399,7 @@ impl Catalog {
         };
         let results = Expression::columns(planned.columns.iter().map(|it| &it.column.kind));
         let targets: Vec<&Column> = filled.iter().map(|at| &relation.columns[*at]).collect();
-        let results = flink::values_for_members(results, &targets);
+        let results = row::values_for_members(results, &targets);
         if filled.len() != results.len() {
             return Err(SqlError::new(format!(
                 "the query returns {}, but INSERT expects {} of {}",

@@ -12,6 +12,7 @@ mod query;
 mod reserved;
 mod statement;
 mod syntax;
+mod table_names;
 mod tokens;
 
 use sqlparser::ast::{DataType, Expr, Ident, OrderByExpr, WindowSpec};
@@ -256,4 +257,12 @@ pub(crate) struct View {
     pub(crate) name: String,
     pub(crate) columns: Option<Vec<Name>>,
     pub(crate) query: Query,
+}
+
+/// `'key' = 'value'` in Flink SQL
+#[derive(Clone, Debug)]
+pub(crate) struct TableOption {
+    pub(crate) key: String,
+    pub(crate) value: String,
+    pub(crate) span: Span,
 }

@@ -5,7 +5,6 @@ use sqlparser::ast::{
 };
 use sqlparser::tokenizer::Span;
 
-use super::flink::{add_months, months_of};
 use super::literal::{interval, literal, text_literal, typed_literal, unit_of};
 use super::operation::{
     ArgumentKind, argument, balanced, binary, boolean, both, cast, checked_size, choice,
@@ -314,14 +313,8 @@ impl<'a> Binder<'a> {
             let mut value = binder.bind(first)?;
             for run in runs {
                 let (operator, right) = run[0];
-                if let (
-                    BinaryOperator::Plus | BinaryOperator::Minus,
-                    Dialect::Flink,
-                    Some(months),
-                ) = (operator, binder.catalog.dialect, months_of(right))
-                {
-                    let sign = if *operator == BinaryOperator::Plus { 1 } else { -1 };
-                    value = add_months(value, sign * months)?;
+                if let Some(moved) = binder.moved_by_months(&value, operator, right) {
+                    value = moved?;
                     continue;
                 }
                 if !is_free(operator) {

@@ -16,7 +16,6 @@ mod json;
 mod operator;
 mod options;
 mod pattern;
-mod row;
 mod select;
 mod table;
 mod temporal_join;
@@ -38,11 +37,9 @@ use crate::sql::flink::{Insert, parse_script};
 
 use super::{Application, Catalog, PlannedPump, on_large_stack};
 use crate::relation::{Column, Relation};
-pub(super) use calendar::{add_months, months_of};
 pub(super) use cast::{converted, is_cast_for_column};
 pub(super) use changes::{WrittenChanges, check_no_changes};
 use options::{Settings, TableOptions};
-pub(super) use row::{field, row_of_members, values_for_members};
 pub(super) use table::Scan;
 
 /// An application in Flink SQL that can run.

@@ -8,8 +8,8 @@ use sqlparser::ast::Ident;
 /// The number of columns that an error message lists.
 const COLUMNS_NAMED_MAX: usize = 20;
 
-use super::flink::{self, row_of_members};
 use super::operation::convert;
+use super::row::{self, row_of_members};
 use crate::error::SqlError;
 use crate::expression::{Expression, Node};
 use crate::query::member::Member;
@@ -273,7 +273,9 @@ impl Scope {
         for count in (1..=names.len()).rev() {
             let name = names[..count].join(".");
             if let Some(value) = column(&name).ok().or_else(|| row(&name)) {
-                return names[count..].iter().try_fold(value, |row, name| flink::field(row, name));
+                return names[count..]
+                    .iter()
+                    .try_fold(value, |value, name| row::field(value, name));
             }
         }
         match names {

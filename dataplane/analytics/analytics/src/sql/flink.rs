@@ -9,13 +9,13 @@ mod tests;
 
 use sqlparser::tokenizer::Token;
 
-pub(super) use names::TableNames;
 pub(crate) use pattern::{AfterMatch, MatchRecognize, Quantifier};
 pub(crate) use source::WindowedSource;
-pub(crate) use table::{ColumnContent, Table, TableOption, Watermark};
+pub(crate) use table::{ColumnContent, Table, Watermark};
 
 use super::parser::Code;
-use super::{Dialect, Name, Query, View};
+use super::table_names::TableNames;
+use super::{Dialect, Name, Query, TableOption, View};
 use crate::error::{NEEDS_FLINK, SqlError};
 
 /// Statements that only show something, or that load connectors.

@@ -5,9 +5,9 @@ use sqlparser::parser::Parser;
 use sqlparser::tokenizer::{Location, Span, Token, Tokenizer};
 
 use super::dialect::{FlinkDialect, KinesisDialect};
-use super::flink::TableNames;
 use super::reserved::{is_hidden_column, is_reserved};
 use super::syntax::{is_word, take_words};
+use super::table_names::TableNames;
 use super::tokens::{rewrite, rewrite_flink, with_free_names};
 use super::{Alias, Dialect, Name, View};
 use crate::error::SqlError;

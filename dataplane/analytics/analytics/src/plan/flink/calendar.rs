@@ -1,6 +1,6 @@
 //! Units of time in Flink SQL: the parts of a time, rounding, and arithmetic with weeks and months.
 
-use sqlparser::ast::{DateTimeField, Expr, Interval, Value};
+use sqlparser::ast::{BinaryOperator, DateTimeField, Expr, Interval, Value};
 
 use super::cast::{converted, without_parentheses};
 use crate::error::SqlError;
@@ -12,6 +12,7 @@ use crate::plan::literal::{long, unit_of};
 use crate::plan::operation::{
     ArgumentKind, argument, checked_size, choice, comparison, convert, extract, is_time,
 };
+use crate::sql::Dialect;
 use crate::time::DAY_MILLIS;
 use crate::types::{Type, Unit};
 
@@ -123,7 +124,7 @@ pub(super) fn part_of_time(
 }
 
 /// The number of months, if the code is an interval of months or years. Only `+` and `-` accept such an interval.
-pub(in crate::plan) fn months_of(code: &Expr) -> Option<i64> {
+fn months_of(code: &Expr) -> Option<i64> {
     let Expr::Interval(Interval { value, leading_field, last_field, .. }) =
         without_parentheses(code)
     else {
@@ -145,12 +146,25 @@ pub(in crate::plan) fn months_of(code: &Expr) -> Option<i64> {
     Some(sign * months)
 }
 
-/// `time + INTERVAL '2' MONTH`
-pub(in crate::plan) fn add_months(time: Expression, months: i64) -> Result<Expression, SqlError> {
-    Ok(Period::Months(1).add(argument(time, ArgumentKind::Time)?, long(months)))
-}
-
 impl Binder<'_> {
+    /// `time + INTERVAL '2' MONTH`. `None` for all other operations.
+    pub(in crate::plan) fn moved_by_months(
+        &self,
+        time: &Expression,
+        operator: &BinaryOperator,
+        interval: &Expr,
+    ) -> Option<Result<Expression, SqlError>> {
+        let months = match (self.catalog.dialect, operator) {
+            (Dialect::Flink, BinaryOperator::Plus) => months_of(interval)?,
+            (Dialect::Flink, BinaryOperator::Minus) => -months_of(interval)?,
+            _ => return None,
+        };
+        Some(
+            argument(time.clone(), ArgumentKind::Time)
+                .map(|time| Period::Months(1).add(time, long(months))),
+        )
+    }
+
     /// `TIMESTAMPDIFF(unit, earlier, later)` and `TIMESTAMPADD(unit, number, time)`
     pub(super) fn time_arithmetic(
         &mut self,

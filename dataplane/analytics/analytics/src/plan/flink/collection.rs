@@ -2,13 +2,13 @@
 
 use sqlparser::ast::{AccessExpr, Expr, Subscript};
 
-use super::row::field;
 use crate::error::SqlError;
 use crate::expression::flink::collection as functions;
 use crate::expression::{Expression, Function, number};
 use crate::plan::bind::Binder;
 use crate::plan::literal::{boolean_literal, long, text_literal};
 use crate::plan::operation::{ArgumentKind, argument, boolean, convert, no_common_type};
+use crate::plan::row::field;
 use crate::types::{STRING, Type};
 
 const TYPE_PARTS_MAX: usize = 1_000;

@@ -3,7 +3,8 @@
 use crate::error::SqlError;
 use crate::flink_format::FormatOptions;
 use crate::output::OutputFormat;
-use crate::sql::flink::{Script, Table, TableOption};
+use crate::sql::TableOption;
+use crate::sql::flink::{Script, Table};
 
 /// A shard without records for this long does not hold back the others.
 const IDLE_MILLIS: i64 = 5_000;

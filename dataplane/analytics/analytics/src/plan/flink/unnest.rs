@@ -2,11 +2,11 @@
 
 use sqlparser::ast::Expr;
 
-use super::row::field;
 use crate::error::SqlError;
 use crate::expression::{Expression, Node};
 use crate::operator::unnest::Unnest;
 use crate::plan::bind::{Binder, start};
+use crate::plan::row::field;
 use crate::plan::scope::{Scope, ScopeColumn, ScopeSource};
 use crate::plan::source::{PlannedSource, rename, single};
 use crate::plan::{Catalog, Plan};

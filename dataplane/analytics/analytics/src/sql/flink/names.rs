@@ -1,49 +1,10 @@
 //! The names of tables and views: their catalogs and databases, and the hints after them.
 
-use std::collections::BTreeMap;
+use sqlparser::tokenizer::Token;
 
-use sqlparser::tokenizer::{Location, Token, TokenWithSpan, Whitespace};
-
-use super::TableOption;
 use crate::error::SqlError;
 use crate::sql::parser::Code;
-use crate::sql::{Dialect, Name};
-
-/// The state for reading names.
-pub(in crate::sql) struct TableNames {
-    pub(super) catalog: String,
-    pub(super) database: String,
-    /// The catalog and the database of each name so far. The planner sees only the last part of a name.
-    namespaces: BTreeMap<String, String>,
-    /// The texts of `/*+ … */`, by the end of the token before each.
-    hints: BTreeMap<Location, String>,
-    /// Each table or view that a query reads or writes, with the options of its hint.
-    pub(super) uses: Vec<(Name, Vec<TableOption>)>,
-}
-
-impl TableNames {
-    pub(super) const DEFAULT_DATABASE: &str = "default_database";
-
-    pub(in crate::sql) fn new(tokens: &[TokenWithSpan]) -> TableNames {
-        let (mut hints, mut end) = (BTreeMap::new(), Location::empty());
-        for token in tokens {
-            match &token.token {
-                Token::Whitespace(Whitespace::MultiLineComment(text)) => {
-                    hints.extend(text.strip_prefix('+').map(|hint| (end, hint.to_owned())));
-                }
-                Token::Whitespace(_) => {}
-                _ => end = token.span.end,
-            }
-        }
-        TableNames {
-            catalog: "default_catalog".to_owned(),
-            database: TableNames::DEFAULT_DATABASE.to_owned(),
-            namespaces: BTreeMap::new(),
-            hints,
-            uses: Vec::new(),
-        }
-    }
-}
+use crate::sql::{Dialect, Name, TableOption};
 
 impl Code {
     /// Reads `[[catalog.]database.]name`, and returns the last part.

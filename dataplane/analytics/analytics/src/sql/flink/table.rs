@@ -4,9 +4,9 @@ use sqlparser::ast::{DataType, Expr, StructField};
 use sqlparser::tokenizer::{Span, Token};
 
 use crate::error::SqlError;
-use crate::sql::Name;
 use crate::sql::nested::parse_type;
 use crate::sql::parser::Code;
+use crate::sql::{Name, TableOption};
 
 /// The parts of a table that `LIKE` can copy.
 const FEATURES: [&str; 8] = [
@@ -54,13 +54,6 @@ pub(crate) enum ColumnContent {
 pub(crate) struct Watermark {
     pub(crate) column: Name,
     pub(crate) value: Box<Expr>,
-}
-
-#[derive(Clone, Debug)]
-pub(crate) struct TableOption {
-    pub(crate) key: String,
-    pub(crate) value: String,
-    pub(crate) span: Span,
 }
 
 /// The treatment of a part of the other table by `LIKE`.

@@ -1,4 +1,4 @@
-//! Values of the type `ROW`. In a table, each member of a `ROW` is a column of its own, which is called `row.member`.
+//! Values of the type `ROW` of Flink SQL. In a table, each member of a `ROW` is a column of its own, which is called `row.member`.
 
 use crate::error::SqlError;
 use crate::expression::Expression;
@@ -8,7 +8,7 @@ use crate::relation::Column;
 use crate::types::Type;
 
 /// `row.name`
-pub(in crate::plan) fn field(row: Expression, name: &str) -> Result<Expression, SqlError> {
+pub(super) fn field(row: Expression, name: &str) -> Result<Expression, SqlError> {
     let found = match &row.kind {
         Type::Row(fields) => fields.iter().position(|(known, _)| known == name),
         _ => None,
@@ -28,7 +28,7 @@ fn outermost(name: &str) -> &str {
 }
 
 /// The row that consists of these members, whose names are relative to it. `None` if there are none.
-pub(in crate::plan) fn row_of_members(members: &[(&str, Expression)]) -> Option<Expression> {
+pub(super) fn row_of_members(members: &[(&str, Expression)]) -> Option<Expression> {
     let (mut fields, mut values) = (Vec::new(), Vec::new());
     for same in members.chunk_by(|one, other| outermost(one.0) == outermost(other.0)) {
         let inner =
@@ -42,7 +42,7 @@ pub(in crate::plan) fn row_of_members(members: &[(&str, Expression)]) -> Option<
 
 /// Replaces each row in the results of a query by its fields, where the columns of the table are the members of a `ROW`.
 /// Each value keeps its position in the query.
-pub(in crate::plan) fn values_for_members(
+pub(super) fn values_for_members(
     values: Vec<Expression>,
     columns: &[&Column],
 ) -> Vec<(usize, Expression)> {
