@@ -34,6 +34,33 @@ SELECT shop, MAX(n) AS peak FROM (
 SELECT a.shop, SUM(b.price) AS total FROM given a JOIN given b ON a.item = b.id GROUP BY a.shop;
 """
 
+SETS = """
+SELECT shop, kind, COUNT(*) AS n FROM given GROUP BY ROLLUP (shop, kind);
+SELECT shop, kind, GROUPING(shop) AS s, GROUPING(kind, shop) AS ks, SUM(price) AS total FROM given
+  GROUP BY CUBE (shop, kind);
+SELECT shop, item, COUNT(DISTINCT kind) AS kinds, MAX(item) AS high FROM given
+  GROUP BY GROUPING SETS ((shop, item), (item), shop, ());
+SELECT kind, shop, item, GROUPING_ID(kind, shop, item) AS level, COUNT(shop) AS n FROM given
+  GROUP BY kind, ROLLUP ((shop, item));
+SELECT shop, kind, COUNT(*) AS n FROM given GROUP BY ROLLUP (shop), CUBE (kind) HAVING GROUPING(shop) = 1;
+SELECT CASE WHEN GROUPING(shop) = 1 THEN 'all' ELSE shop END AS name, AVG(price) AS mean FROM given
+  GROUP BY GROUPING SETS (given.shop, ());
+SELECT MOD(id, 3) AS rest, UPPER(kind) AS k, MIN(id) AS low FROM given GROUP BY CUBE (MOD(id, 3), kind);
+SELECT shop, kind FROM given GROUP BY GROUPING SETS (shop, kind);
+SELECT shop, COUNT(*) AS n FROM given GROUP BY GROUPING SETS (shop, shop, ());
+SELECT shop, kind, item, COUNT(*) AS n FROM given GROUP BY GROUPING SETS (ROLLUP (shop, kind), item);
+SELECT shop, item, GROUPING(item) AS g, COUNT(*) AS n FROM given GROUP BY (shop, item);
+SELECT COUNT(*) AS n FROM given GROUP BY ();
+SELECT window_end, shop, SUM(price) AS total FROM TABLE(TUMBLE(TABLE given, DESCRIPTOR(ts), INTERVAL '2' MINUTE))
+  GROUP BY window_start, window_end, GROUPING SETS ((shop), ());
+SELECT window_start, shop, kind, GROUPING(shop, kind) AS g, COUNT(DISTINCT item) AS items
+  FROM TABLE(HOP(TABLE given, DESCRIPTOR(ts), INTERVAL '2' MINUTE, INTERVAL '4' MINUTE))
+  GROUP BY window_start, window_end, CUBE (shop, kind);
+SELECT window_end, kind, COUNT(*) AS n
+  FROM TABLE(CUMULATE(TABLE given, DESCRIPTOR(ts), INTERVAL '2' MINUTE, INTERVAL '6' MINUTE))
+  WHERE item > 1 GROUP BY window_start, window_end, ROLLUP (kind);
+"""
+
 # The columns of the results, the partition and the order, and the condition.
 TOPS = [
     ("shop, id, n", "PARTITION BY shop ORDER BY price DESC", "n <= 3"),
@@ -80,6 +107,36 @@ SELECT TUMBLE_START(s.ts, INTERVAL '2' MINUTE) AS began, SUM(p.price) AS total
   GROUP BY TUMBLE(s.ts, INTERVAL '2' MINUTE);
 """
 
+WINDOWED = """,
+  sold AS (SELECT * FROM TABLE(TUMBLE(TABLE sales, DESCRIPTOR(ts), INTERVAL '1' MINUTE))),
+  offered AS (SELECT * FROM TABLE(TUMBLE(TABLE offers, DESCRIPTOR(ts), INTERVAL '1' MINUTE)))
+"""
+SAME_WINDOW = "s.window_start = o.window_start AND s.window_end = o.window_end"
+
+SUBQUERIES = f"""
+SELECT id FROM given WHERE id IN (SELECT item FROM given WHERE given.kind = 'offer');
+SELECT id, shop FROM sales WHERE price > 20 AND item IN (SELECT item FROM offers WHERE price > 70) AND id <> 7;
+SELECT id FROM sales WHERE (shop, item) IN (SELECT shop, item FROM offers);
+SELECT id FROM sales WHERE id + 1 IN (SELECT DISTINCT item * 2 FROM offers UNION ALL SELECT id FROM offers);
+SELECT id FROM sales s WHERE EXISTS (SELECT 1 FROM offers WHERE item = s.item AND price > s.price + 30);
+SELECT id FROM sales WHERE item IN (SELECT id FROM offers) AND id IN (SELECT id - 1 FROM offers);
+SELECT id FROM given WHERE item IN (SELECT id FROM offers WHERE id IN (SELECT item FROM sales));
+SELECT shop, COUNT(*) AS n FROM sales WHERE item IN (SELECT item FROM offered
+  GROUP BY window_start, window_end, item HAVING COUNT(*) > 1) GROUP BY shop;
+SELECT id FROM sales s WHERE EXISTS (SELECT * FROM offers o
+  WHERE o.item = s.item AND o.ts BETWEEN s.ts - INTERVAL '20' SECOND AND s.ts + INTERVAL '10' SECOND);
+SELECT id FROM sales s WHERE NOT EXISTS (SELECT * FROM offers o
+  WHERE o.item = s.item AND o.ts BETWEEN s.ts AND s.ts + INTERVAL '30' SECOND);
+SELECT id, window_end FROM sold s WHERE s.item IN (SELECT item FROM offered o WHERE {SAME_WINDOW});
+SELECT id FROM sold s WHERE item NOT IN (SELECT item FROM offered o WHERE {SAME_WINDOW});
+SELECT id FROM sold s WHERE NOT item IN (SELECT item FROM offered o WHERE {SAME_WINDOW} AND item > 3);
+SELECT id FROM sold s WHERE EXISTS (SELECT * FROM offered o WHERE s.shop = o.shop AND {SAME_WINDOW});
+SELECT id FROM sold s WHERE NOT EXISTS (SELECT * FROM offered o WHERE s.item = o.item AND {SAME_WINDOW});
+SELECT window_end, COUNT(*) AS n FROM sold s WHERE NOT EXISTS (
+  SELECT * FROM offered o WHERE s.item = o.item AND {SAME_WINDOW}) GROUP BY window_start, window_end;
+SELECT id FROM sales WHERE item IN (1, 2) AND price BETWEEN 10 AND 50 OR NOT id NOT IN (3, 4) AND shop LIKE 'n%';
+"""
+
 
 def record(number: int, chance: random.Random) -> str:
     """Times are a little out of order, and some are equal."""
@@ -105,3 +162,6 @@ def changes() -> Iterator[Group]:
     numbered = "SELECT {} FROM (SELECT *, ROW_NUMBER() OVER ({}) AS n FROM given) WHERE {}"
     joins = [f"{statements(SIDES)[0]} {join}" for join in statements(JOINS)]
     yield Group(COLUMNS, records, statements(GROUPS) + [numbered.format(*top) for top in TOPS] + joins, write=CHANGES)
+    views = statements(SIDES + WINDOWED)[0]
+    subqueries = [f"{views} {query}" for query in statements(SUBQUERIES)]
+    yield Group(COLUMNS, records, statements(SETS) + subqueries, write=CHANGES)

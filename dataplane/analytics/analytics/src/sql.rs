@@ -151,6 +151,11 @@ pub(crate) enum Grouping {
     None,
     /// GROUP BY
     Keys(Vec<Expr>),
+    /// GROUP BY with several grouping sets, each of which has positions in `keys`
+    Sets {
+        keys: Vec<Expr>,
+        sets: Vec<Vec<usize>>,
+    },
     /// WINDOWED BY STAGGER
     Stagger {
         keys: Vec<Expr>,
@@ -189,6 +194,11 @@ pub(crate) enum Source {
         source: Box<Source>,
         time: Box<Expr>,
     },
+    /// The rows for which a part of WHERE with a subquery holds, in Flink SQL
+    Tested {
+        source: Box<Source>,
+        test: Box<SubqueryTest>,
+    },
     Join {
         left: Box<Source>,
         right: Box<Source>,
@@ -206,7 +216,8 @@ impl Source {
             Source::Windows(_)
             | Source::Matches(_)
             | Source::Unnest { .. }
-            | Source::AsOf { .. } => Vec::new(),
+            | Source::AsOf { .. }
+            | Source::Tested { .. } => Vec::new(),
         }
     }
 
@@ -217,6 +228,15 @@ impl Source {
             _ => 1,
         }
     }
+}
+
+/// `value [NOT] IN (query)`, or without a value `[NOT] EXISTS (query)`
+#[derive(Clone, Debug)]
+pub(crate) struct SubqueryTest {
+    pub(crate) value: Option<Expr>,
+    pub(crate) is_negated: bool,
+    pub(crate) query: Query,
+    pub(crate) span: Span,
 }
 
 #[derive(Clone, Debug)]

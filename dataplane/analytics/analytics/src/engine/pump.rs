@@ -112,8 +112,8 @@ impl Pump {
             Plan::Sort { time_key, keys, .. } => Box::new(Sort::new(time_key, keys, storage)),
             Plan::Reorder { time, delay, .. } => Box::new(Reorder::new(time, *delay, storage)),
             Plan::Distinct { columns, time, .. } => Box::new(Distinct::new(columns, time, storage)),
-            Plan::Join { sides, condition, .. } => {
-                Box::new(Join::new(sides, condition.as_ref(), storage))
+            Plan::Join { sides, condition, results, .. } => {
+                Box::new(Join::new(sides, condition.as_ref(), *results, storage))
             }
             Plan::Lookup { table, keys, table_keys, condition, is_outer, .. } => {
                 let table = tables.rows.get(table - tables.first);

@@ -18,6 +18,18 @@ pub(crate) struct Join {
     sides: [Side; 2],
     /// The remaining condition, for the columns of both sides.
     condition: Option<Expression>,
+    results: JoinResults,
+}
+
+/// The rows that a join returns. For all but `Pairs`, the left side is outer, so that it notes its matches.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum JoinResults {
+    /// All pairs, and the rows of outer sides that have no match.
+    Pairs,
+    /// The first pair of each row of the left side.
+    FirstMatches,
+    /// The rows of the left side that have no match.
+    Unmatched,
 }
 
 /// The number of pairs whose condition is checked at once.
@@ -35,10 +47,11 @@ impl Join {
     pub(crate) fn new(
         sides: &[JoinSide; 2],
         condition: Option<&Expression>,
+        results: JoinResults,
         storage: &StateStorage,
     ) -> Join {
         let sides = sides.each_ref().map(|side| Side::new(side, storage));
-        Join { sides, condition: condition.cloned() }
+        Join { sides, condition: condition.cloned(), results }
     }
 
     /// Processes the rows before `limit`.
@@ -92,8 +105,10 @@ impl Join {
             self.collect_matches(pairs, &mut matched, out)?;
         }
         let mut matched = matched.into_iter().peekable();
-        let mut unmatched =
-            [self.sides[0].next_unmatched(0, now)?, self.sides[1].next_unmatched(0, now)?];
+        let mut unmatched = match self.results {
+            JoinResults::FirstMatches => [None, None],
+            _ => [self.sides[0].next_unmatched(0, now)?, self.sides[1].next_unmatched(0, now)?],
+        };
         let mut results = Vec::new();
         loop {
             let first = (0..2)
@@ -135,10 +150,17 @@ impl Join {
         for (_, pair) in
             pairs.iter().enumerate().filter(|(at, _)| holds.as_ref().is_none_or(|it| it.value(*at)))
         {
+            let is_result = match self.results {
+                JoinResults::Pairs => true,
+                JoinResults::FirstMatches => {
+                    pair.numbers[0].is_some_and(|left| !self.sides[0].is_matched(left))
+                }
+                JoinResults::Unmatched => false,
+            };
             for (side, number) in self.sides.iter_mut().zip(pair.numbers) {
                 number.into_iter().for_each(|number| side.set_matched(number));
             }
-            matched.push(*pair);
+            matched.extend(is_result.then_some(*pair));
         }
         Ok(())
     }

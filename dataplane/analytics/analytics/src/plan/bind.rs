@@ -34,8 +34,19 @@ pub(super) struct FlinkWindows {
     pub(super) numbering: Option<(Numbering, Option<Expression>)>,
     /// The position of the columns that an old window function in GROUP BY adds.
     pub(super) group_window: Option<usize>,
+    pub(super) group_keys: GroupKeys,
     /// Within `MATCH_RECOGNIZE`: the calls of `FIRST` and `LAST`, which take the place of window functions.
     pub(super) navigations: Option<Vec<CaptureFunction>>,
+}
+
+/// The keys of GROUP BY.
+#[derive(Default)]
+pub(super) struct GroupKeys {
+    pub(super) keys: Vec<Expression>,
+    /// The positions of the keys of each grouping set, if there are several.
+    pub(super) sets: Vec<Vec<usize>>,
+    /// The position of the column with the number of a set.
+    pub(super) set_column: usize,
 }
 
 /// Binds the expressions of one SELECT, and collects their calls of aggregate and window functions.
@@ -246,8 +257,13 @@ impl<'a> Binder<'a> {
             }
             Expr::Function(function) => self.call(function),
             Expr::Subquery(_) | Expr::Exists { .. } | Expr::In { .. } => {
-                Err(SqlError::new("queries within expressions are not supported")
-                    .hint("Join the streams instead"))
+                let hint = match self.catalog.dialect {
+                    Dialect::Flink => {
+                        "Join the streams, or make IN or EXISTS a part of WHERE, with AND between the parts"
+                    }
+                    _ => "Join the streams instead",
+                };
+                Err(SqlError::new("queries within expressions are not supported").hint(hint))
             }
             other => Err(SqlError::new(format!("{other} is not supported"))),
         }

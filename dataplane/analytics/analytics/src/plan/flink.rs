@@ -11,12 +11,14 @@ mod cast;
 mod changes;
 mod collection;
 mod function;
+mod grouping_sets;
 mod join;
 mod json;
 mod operator;
 mod options;
 mod pattern;
 mod select;
+mod semi_join;
 mod table;
 mod temporal_join;
 #[cfg(test)]

@@ -42,7 +42,7 @@ impl Catalog {
         time: Option<Side>,
         keeps_right: bool,
     ) -> Result<Split, SqlError> {
-        let mut split = Split { keys: [Vec::new(), Vec::new()], rest: Vec::new() };
+        let mut split = Split::default();
         let (condition, place) = match condition {
             JoinCondition::None => return Ok(split),
             JoinCondition::On(condition) => (condition, "ON"),
@@ -57,7 +57,20 @@ impl Catalog {
                 return Ok(split);
             }
         };
-        let mut open = vec![Binder::new(self, scope, &[]).condition(condition, place)?];
+        split.add(Binder::new(self, scope, &[]).condition(condition, place)?, first_right, time);
+        Ok(split)
+    }
+}
+
+#[derive(Default)]
+pub(super) struct Split {
+    pub(super) keys: [Vec<Expression>; 2],
+    pub(super) rest: Vec<Expression>,
+}
+
+impl Split {
+    pub(super) fn add(&mut self, condition: Expression, first_right: usize, time: Option<Side>) {
+        let mut open = vec![condition];
         while let Some(part) = open.pop() {
             match part.node {
                 Node::And(left, right) => open.extend([*right, *left]),
@@ -66,21 +79,15 @@ impl Catalog {
                     if places == [Some(Side::Right), Some(Side::Left)] {
                         sides.reverse();
                     } else if places != [Some(Side::Left), Some(Side::Right)] {
-                        split.rest.push(Expression::call(function, sides, Type::Boolean));
+                        self.rest.push(Expression::call(function, sides, Type::Boolean));
                         continue;
                     }
-                    sides.into_iter().zip(&mut split.keys).for_each(|(side, keys)| keys.push(side));
+                    sides.into_iter().zip(&mut self.keys).for_each(|(side, keys)| keys.push(side));
                 }
-                node => split.rest.push(Expression { node, kind: part.kind }),
+                node => self.rest.push(Expression { node, kind: part.kind }),
             }
         }
-        Ok(split)
     }
-}
-
-pub(super) struct Split {
-    pub(super) keys: [Vec<Expression>; 2],
-    pub(super) rest: Vec<Expression>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -8,7 +8,7 @@ use crate::operator::forest::ForestSettings;
 use crate::operator::hotspots::HotspotSettings;
 use crate::operator::in_order::LateRows;
 use crate::operator::items::ItemsResult;
-use crate::operator::join::JoinSide;
+use crate::operator::join::{JoinResults, JoinSide};
 use crate::operator::number::Numbering;
 use crate::operator::over::{Frame, WindowCall};
 use crate::operator::pattern::RowPattern;
@@ -77,6 +77,7 @@ pub(crate) enum Plan {
         inputs: Box<[Plan; 2]>,
         sides: [JoinSide; 2],
         condition: Option<Expression>,
+        results: JoinResults,
     },
     Lookup {
         input: Box<Plan>,

@@ -23,6 +23,7 @@ pub(super) struct Scope {
 }
 
 /// A stream, a table or a query in FROM.
+#[derive(Clone)]
 pub(super) struct ScopeSource {
     pub(super) alias: Option<String>,
     /// The name of the stream or table, which an alias hides.

@@ -11,7 +11,7 @@ use super::select::Planned;
 use super::{Catalog, Plan};
 use crate::error::SqlError;
 use crate::expression::{Expression, Node, compare, number};
-use crate::operator::join::JoinSide;
+use crate::operator::join::{JoinResults, JoinSide};
 use crate::operator::over::Extent;
 use crate::rows::Scalar;
 use crate::sql::{Alias, Dialect, JoinCondition, JoinKind, Name, Select, Source, SourceWindow};
@@ -150,6 +150,7 @@ impl Catalog {
                 right.check_no_changes("a join")?;
                 self.join(left, right, *kind, condition)
             }
+            Source::Tested { source, test } => self.semi_join(self.part(source, windows)?, test),
             Source::AsOf { source, time } => match self.part(source, windows)? {
                 table if table.plan.is_none() => Ok(table),
                 _ => {
@@ -343,7 +344,12 @@ impl Catalog {
             side(left_keys, &left.kinds, 0, left.window, keeps_left),
             side(right_keys, &right.kinds, first_right, right.window, keeps_right),
         ];
-        let plan = Plan::Join { inputs: Box::new(inputs), sides, condition: all(rest) };
+        let plan = Plan::Join {
+            inputs: Box::new(inputs),
+            sides,
+            condition: all(rest),
+            results: JoinResults::Pairs,
+        };
         let kinds =
             [left.kinds, vec![Type::Timestamp], right.kinds, vec![Type::Timestamp]].concat();
         let lengths = limits.iter().map(|(_, window)| match window {

@@ -1,8 +1,10 @@
 //! The statements of Flink SQL. A script becomes the tables that exist at its end, and its inserts.
 
+mod grouping;
 mod names;
 mod pattern;
 mod source;
+mod subquery;
 mod table;
 #[cfg(test)]
 mod tests;

@@ -77,17 +77,25 @@ impl Code {
             let condition = JoinCondition::None;
             from = Source::Join { left: Box::new(from), right, kind, condition };
         }
-        if SOURCES_MAX < from.count() {
+        let (tests, mut condition) = match (self.take_word("WHERE"), self.dialect) {
+            (false, _) => (Vec::new(), None),
+            (true, Dialect::Flink) => self.condition_with_subqueries()?,
+            (true, _) => (Vec::new(), Some(self.expression()?)),
+        };
+        let count = from.count() + tests.len();
+        if SOURCES_MAX < count {
             let message =
-                format!("FROM has {} sources, and at most {SOURCES_MAX} are allowed", from.count());
+                format!("FROM has {count} sources, and at most {SOURCES_MAX} are allowed");
             return Err(SqlError::new(message).at(span));
         }
-        let mut condition = self.take_word("WHERE").then(|| self.expression()).transpose()?;
         if let Source::Join { kind: JoinKind::Inner, condition: on @ JoinCondition::None, .. } =
             &mut from
             && let Some(filter) = condition.take()
         {
             *on = JoinCondition::Where(Box::new(filter));
+        }
+        for test in tests {
+            from = Source::Tested { source: Box::new(from), test: Box::new(test) };
         }
         let grouping = self.grouping()?;
         let having = self.take_word("HAVING").then(|| self.expression()).transpose()?;
@@ -135,8 +143,10 @@ impl Code {
 
     fn grouping(&mut self) -> Result<Grouping, SqlError> {
         if self.take_words(&["GROUP", "BY"]) {
-            let keys = self.list(Code::expression)?;
-            return Ok(Grouping::Keys(keys));
+            return match self.dialect {
+                Dialect::Flink => self.grouping_sets(),
+                _ => self.list(Code::expression).map(Grouping::Keys),
+            };
         }
         if !self.take_words(&["WINDOWED", "BY"]) {
             return Ok(Grouping::None);

@@ -179,7 +179,7 @@ impl Side {
         }
     }
 
-    fn is_matched(&self, number: u64) -> bool {
+    pub(super) fn is_matched(&self, number: u64) -> bool {
         let (words, first) = &self.matched;
         words.get((number / 64 - first) as usize).is_some_and(|word| word & 1 << (number % 64) != 0)
     }

@@ -11,7 +11,7 @@ use crate::operator::distinct_values::DistinctSettings;
 use crate::operator::panes::PaneSettings;
 use crate::operator::session::SessionSettings;
 use crate::operator::window_group::WindowGroups;
-use crate::plan::bind::{Binder, start};
+use crate::plan::bind::{Binder, GroupKeys, start};
 use crate::plan::scope::{ColumnRole, Scope, ScopeSource};
 use crate::plan::select::{Selected, grouped_value};
 use crate::plan::source::PlannedSession;
@@ -29,7 +29,35 @@ pub(super) struct GroupWindow {
 }
 
 fn keys(select: &Select) -> &[Expr] {
-    if let Grouping::Keys(keys) = &select.grouping { keys } else { &[] }
+    match &select.grouping {
+        Grouping::Keys(keys) | Grouping::Sets { keys, .. } => keys,
+        Grouping::None | Grouping::Stagger { .. } => &[],
+    }
+}
+
+/// Binds GROUP BY, for rows with `width` columns.
+pub(super) fn group_keys(
+    select: &Select,
+    binder: &mut Binder<'_>,
+    width: usize,
+) -> Result<GroupKeys, SqlError> {
+    let (mut bound, mut positions) = (Vec::new(), Vec::new());
+    for key in keys(select) {
+        let before = bound.len();
+        match binder.flink.group_window.filter(|_| is_group_window(key)) {
+            Some(first) => {
+                bound.extend([0, 1, 2].map(|at| Expression::column(first + at, Type::Timestamp)));
+            }
+            None => bound.push(binder.only(key, "a key")?),
+        }
+        positions.push(before..bound.len());
+    }
+    let bound_set = |set: &Vec<usize>| set.iter().flat_map(|at| positions[*at].clone()).collect();
+    let sets = match &select.grouping {
+        Grouping::Sets { sets, .. } => sets.iter().map(bound_set).collect(),
+        _ => Vec::new(),
+    };
+    Ok(GroupKeys { keys: bound, sets, set_column: width })
 }
 
 fn is_group_window(key: &Expr) -> bool {
@@ -103,24 +131,28 @@ impl Catalog {
             }
             _ => ColumnRole::Value,
         };
-        let mut bound = Vec::new();
-        for key in keys(select) {
-            match old.filter(|_| is_group_window(key)) {
-                Some(first) => {
-                    let column = |at| Expression::column(first + at, Type::Timestamp);
-                    bound.extend([column(0), column(1), column(2)]);
-                }
-                None => bound.push(binder.only(key, "a key")?),
-            }
-        }
         let place = keys(select).first().map_or(select.span, start);
+        let mut group_keys = std::mem::take(&mut binder.flink.group_keys);
+        let mut of_window = group_keys.keys.iter().filter(|key| role(key).is_of_window());
+        if !of_window.all(|key| group_keys.is_in_all_sets(key)) {
+            return Err(SqlError::new("a grouping set lacks the window")
+                .at(place)
+                .hint("Write GROUP BY window_start, window_end, GROUPING SETS (…)"));
+        }
+        if session.is_some() && !group_keys.sets.is_empty() {
+            return Err(SqlError::new("SESSION cannot have several grouping sets")
+                .at(place)
+                .hint("Write a query for each set, and UNION ALL"));
+        }
+        let (plan, values) = group_keys.expand(plan)?;
+        let mut bound = group_keys.keys;
         let Some(end) = bound.iter().position(|key| role(key) == ColumnRole::WindowEnd) else {
             if session.is_some() || bound.iter().any(|key| role(key) == ColumnRole::WindowStart) {
                 return Err(SqlError::new("GROUP BY has only a part of the window")
                     .at(place)
                     .hint("Add window_end to GROUP BY"));
             }
-            let (plan, changes) = self.running_groups(plan, &bound, binder.aggregates.clone());
+            let (plan, changes) = self.running_groups(plan, &values, binder.aggregates.clone());
             return with_results(plan, &bound, having, items, scope, select)
                 .map(|plan| (plan, changes));
         };
@@ -130,7 +162,7 @@ impl Catalog {
         late.is_last = late.is_last.or(old.filter(|_| session.is_none()).map(|first| first + 3));
         let (keys, plan) = match session {
             None => {
-                let keys = bound.clone();
+                let keys = values;
                 let settings = WindowGroups { keys, end, calls, late, panes: None, distinct: None };
                 (bound, group_windows(plan, settings, old))
             }

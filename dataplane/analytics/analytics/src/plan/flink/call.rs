@@ -98,6 +98,9 @@ impl Binder<'_> {
         if let Some(column) = self.group_window_column(&name) {
             return column;
         }
+        if ["GROUPING", "GROUPING_ID"].contains(&name.as_str()) {
+            return self.grouping(&name, &values);
+        }
         let is_distinct = list.duplicate_treatment == Some(DuplicateTreatment::Distinct);
         if COLLECTING.contains(&name.as_str()) {
             return self.collecting(&name, function, &values, is_distinct);

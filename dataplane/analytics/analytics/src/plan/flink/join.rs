@@ -5,7 +5,8 @@ use arrow_schema::DataType;
 use super::window::{late_rows, mixed_times, window_time, with_role};
 use crate::error::{NEEDS_FLINK, SqlError};
 use crate::expression::{Expression, Node, compare, number};
-use crate::operator::join::JoinSide;
+use crate::operator::in_order::LateRows;
+use crate::operator::join::{JoinResults, JoinSide};
 use crate::operator::over::Extent;
 use crate::plan::join_condition::{Split, all};
 use crate::plan::scope::{ColumnRole, Scope, ScopeColumn, ScopeSource};
@@ -22,6 +23,20 @@ struct Interval {
     greatest: Option<i64>,
 }
 
+/// The sides of a join, with the scope of its condition.
+pub(super) struct JoinPair {
+    inputs: [Plan; 2],
+    kinds: [Vec<Type>; 2],
+    late: [LateRows; 2],
+    pub(super) scope: Scope,
+}
+
+impl JoinPair {
+    pub(super) fn first_right(&self) -> usize {
+        self.kinds[0].len() + 1
+    }
+}
+
 impl Catalog {
     /// Joins two streams. As in the other dialect, the time of each side follows its columns.
     pub(in crate::plan) fn flink_join(
@@ -32,15 +47,37 @@ impl Catalog {
         kind: JoinKind,
         condition: &JoinCondition,
     ) -> Result<PlannedSource, SqlError> {
+        let mut pair = self.pair(inputs, left, right)?;
+        let keeps_right = [JoinKind::Right, JoinKind::Full].contains(&kind);
+        let first_right = pair.first_right();
+        let split = self.split(condition, &mut pair.scope, first_right, None, keeps_right)?;
+        let is_outer = [[JoinKind::Left, JoinKind::Full].contains(&kind), keeps_right];
+        self.join_pair(pair, split, is_outer, JoinResults::Pairs)
+    }
+
+    pub(super) fn pair(
+        &self,
+        inputs: [Plan; 2],
+        left: PlannedSource,
+        right: PlannedSource,
+    ) -> Result<JoinPair, SqlError> {
         if left.session.is_some() || right.session.is_some() {
             return Err(SqlError::new("SESSION needs GROUP BY window_start, window_end"));
         }
         let late = [late_rows(&left.sources), late_rows(&right.sources)];
-        let first_right = left.kinds.len() + 1;
-        let mut scope = self.scope_of_pair(left.sources, right.sources, first_right);
-        let keeps_right = [JoinKind::Right, JoinKind::Full].contains(&kind);
-        let Split { keys, rest } =
-            self.split(condition, &mut scope, first_right, None, keeps_right)?;
+        let scope = self.scope_of_pair(left.sources, right.sources, left.kinds.len() + 1);
+        Ok(JoinPair { inputs, kinds: [left.kinds, right.kinds], late, scope })
+    }
+
+    pub(super) fn join_pair(
+        &self,
+        pair: JoinPair,
+        Split { keys, rest }: Split,
+        is_outer: [bool; 2],
+        results: JoinResults,
+    ) -> Result<PlannedSource, SqlError> {
+        let first_right = pair.first_right();
+        let JoinPair { inputs, kinds: [left, right], late, mut scope } = pair;
         let limits = match common_window(&keys, &scope) {
             Some(ends) => Some((ends.map(window_time), [0, 0])),
             None => interval(&keys, &rest, &scope, first_right)?,
@@ -49,10 +86,9 @@ impl Catalog {
         let is_window = common_window(&keys, &scope).is_some();
         let extents = match &limits {
             Some((_, windows)) => windows.map(Extent::Millis),
-            None => [self.extent_without_limit(kind, &mut scope)?; 2],
+            None => [self.extent_without_limit(is_outer, results, &mut scope)?; 2],
         };
-        let is_outer = [[JoinKind::Left, JoinKind::Full].contains(&kind), keeps_right];
-        let widths = [(0, &left.kinds), (first_right, &right.kinds)];
+        let widths = [(0, &left), (first_right, &right)];
         let side = |at: usize| {
             let (first, kinds) = widths[at];
             let types = kinds.iter().chain([&Type::Timestamp]).map(Type::arrow);
@@ -74,12 +110,11 @@ impl Catalog {
             number += 1;
             Plan::InOrder { input: Box::new(input), time, late, keeps_peers: false }
         });
-        let plan = Plan::Join { inputs: Box::new(inputs), sides, condition: all(rest) };
+        let plan = Plan::Join { inputs: Box::new(inputs), sides, condition: all(rest), results };
         // A pair has the later time, and each of its two times can be used after it.
         let by = limits.map_or(0, |(_, windows)| windows[0].max(windows[1]));
         let plan = if by == 0 { plan } else { Plan::HoldBack { input: Box::new(plan), by } };
-        let kinds =
-            [left.kinds, vec![Type::Timestamp], right.kinds, vec![Type::Timestamp]].concat();
+        let kinds = [left, vec![Type::Timestamp], right, vec![Type::Timestamp]].concat();
         let mut joined = single(Some(plan), Vec::new());
         (joined.sources, joined.kinds) = (scope.sources, kinds);
         Ok(joined)
@@ -105,22 +140,31 @@ impl Catalog {
     }
 
     /// How long a join without a limit in time keeps rows. Its pairs have no event time, because one row can be of any age.
-    fn extent_without_limit(&self, kind: JoinKind, scope: &mut Scope) -> Result<Extent, SqlError> {
+    fn extent_without_limit(
+        &self,
+        is_outer: [bool; 2],
+        results: JoinResults,
+        scope: &mut Scope,
+    ) -> Result<Extent, SqlError> {
         let limit = match with_role(&scope.sources, ColumnRole::WindowEnd) {
             Some(_) => "a.window_start = b.window_start AND a.window_end = b.window_end",
             None => "a condition such as a.time BETWEEN b.time - INTERVAL '1' HOUR AND b.time",
         };
-        if kind != JoinKind::Inner {
-            return Err(SqlError::new(
-                "an outer join of two streams needs a limit in time, or its results would change",
-            )
-            .hint(format!("Add {limit} to ON. {NEEDS_FLINK}")));
+        let (clause, place) = match results {
+            JoinResults::Pairs => ("an outer join of two streams", "ON"),
+            _ => ("NOT IN or NOT EXISTS", "WHERE of the subquery"),
+        };
+        if is_outer.contains(&true) && results != JoinResults::FirstMatches {
+            let message = format!("{clause} needs a limit in time, or its results would change");
+            return Err(
+                SqlError::new(message).hint(format!("Add {limit} to {place}. {NEEDS_FLINK}"))
+            );
         }
         let columns = scope.sources.iter_mut().flat_map(|source| &mut source.columns);
         columns.for_each(|column| column.role = ColumnRole::Value);
         let ttl = self.state_ttl();
         if ttl.is_none() {
-            self.warn(format!("a join keeps all rows of both sides. Add {limit} to ON, or set table.exec.state.ttl"));
+            self.warn(format!("a join keeps all rows of both sides. Add {limit} to {place}, or set table.exec.state.ttl"));
         }
         Ok(ttl.map_or(Extent::Unlimited, |ttl| Extent::Millis(ttl - 1)))
     }

@@ -4,7 +4,7 @@ use arrow_schema::SortOptions;
 use sqlparser::ast::{OrderByExpr, OrderBySort};
 
 use super::TimeMode;
-use super::aggregate::GroupWindow;
+use super::aggregate::{GroupWindow, group_keys};
 use super::changes::{ChangeSource, check_no_changes, key_part};
 use super::table::ARRIVAL;
 use super::top::{limit_numbering, limit_top_rows};
@@ -63,6 +63,7 @@ impl Catalog {
             (plan, session) = self.with_group_window(plan, time, kind);
             kinds.extend([Type::Timestamp, Type::Timestamp, Type::Timestamp, Type::Boolean]);
         }
+        binder.flink.group_keys = group_keys(select, &mut binder, kinds.len())?;
         let (mut items, _) = items(&select.items, &mut binder)?;
         let having = select.having.as_ref().map(|having| binder.bind(having)).transpose()?;
         let order = select.order_by.iter().map(|key| order_key(key, &mut binder));

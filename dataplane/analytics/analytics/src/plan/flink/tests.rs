@@ -28,6 +28,31 @@ fn errors_say_what_to_write() {
             "SELECT a.userId FROM clicks a LEFT JOIN clicks b ON a.id = b.id".to_owned(),
             "Add a condition such as a.time BETWEEN b.time - INTERVAL '1' HOUR AND b.time",
         ),
+        (
+            "SELECT userId FROM clicks WHERE id NOT IN (SELECT id FROM clicks)".to_owned(),
+            "NOT IN or NOT EXISTS needs a limit in time",
+        ),
+        (
+            "SELECT userId FROM clicks WHERE id IN (SELECT id FROM clicks) OR id = id".to_owned(),
+            "with AND between the parts",
+        ),
+        (
+            "SELECT userId FROM clicks WHERE id IN (SELECT id, ts FROM clicks)".to_owned(),
+            "the query of IN has 2 columns, and needs 1",
+        ),
+        (
+            "SELECT userId FROM clicks WHERE EXISTS (SELECT MAX(id) FROM clicks)".to_owned(),
+            "in a further subquery",
+        ),
+        (
+            format!("SELECT userId {window} GROUP BY ROLLUP (userId, window_start, window_end)"),
+            "a grouping set lacks the window",
+        ),
+        (
+            format!("SELECT userId FROM clicks GROUP BY CUBE ({})", ["userId"; 9].join(", ")),
+            "more than 256 grouping sets",
+        ),
+        ("SELECT GROUPING(id) FROM clicks GROUP BY userId".to_owned(), "and id is none"),
         ("SELECT userid FROM clicks".to_owned(), "is spelled userId"),
         ("SELECT \"userId\" FROM clicks".to_owned(), "names as `name`"),
         ("SELECT userId FROM clicks LIMIT 5".to_owned(), "cannot be limited"),

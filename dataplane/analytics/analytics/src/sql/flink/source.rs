@@ -206,6 +206,10 @@ impl Source {
             }
             Source::Unnest { .. } => {}
             Source::AsOf { source, .. } => source.tables(found),
+            Source::Tested { source, test } => {
+                source.tables(found);
+                test.query.tables(found);
+            }
             Source::Matches(clause) => clause.source.tables(found),
             Source::Windows(windowed) => windowed.source.tables(found),
             Source::Join { left, right, .. } => {
