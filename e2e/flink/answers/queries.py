@@ -352,8 +352,19 @@ def written_formats() -> Iterator[Group]:
         yield Group("s STRING, v VARCHAR(4), c CHAR(4)", records, select, result=result)
 
 
+def raw_format() -> Iterator[Group]:
+    raw = "'format' = 'raw'"
+    records = ["GET /a 200", "", " two\nlines\n", '\ufeff{"a": 1}', '{"a": "é"}', "null"]
+    select = items(each("SELECT @ AS x FROM given", "s; CHAR_LENGTH(s); SPLIT_INDEX(s, ' ', 1)"))
+    yield Group("s STRING", records, select, read=raw)
+    yield Group("s BYTES", records, ["SELECT s AS x FROM given"], read=raw)
+    for column in ["s STRING", "s BYTES"]:
+        yield Group(column, records, ["SELECT s AS x FROM given"], read=raw, write=raw)
+    yield Group("s STRING", ['{"s": "a\\"b"}', "{}"], ["SELECT s AS x FROM given"], write=raw)
+
+
 def groups() -> Iterator[Group]:
     for part in [texts, numbers, times, aggregates, read_formats, written_formats, earlier_rows]:
         yield from part()
-    for part in [trigonometry, encodings, searches, calendar, json_functions, changes, nested]:
+    for part in [trigonometry, encodings, searches, calendar, json_functions, changes, nested, raw_format]:
         yield from part()

@@ -99,6 +99,8 @@ pub struct InputSchema {
 enum Reader {
     Json(Box<json::Paths>),
     Csv(CsvSyntax),
+    /// A record is the value of the only column.
+    Raw,
 }
 
 /// A row, or why it is refused.
@@ -273,10 +275,13 @@ impl InputSchema {
     ) -> Result<InputSchema, SchemaError> {
         let mut schema =
             InputSchema { columns: columns.clone(), ..InputSchema::new(Format::Json, columns)? };
-        if format == OutputFormat::Csv {
+        if rules.options.is_raw {
+            schema.reader = Reader::Raw;
+        } else if format == OutputFormat::Csv {
             schema.reader = Reader::Csv(rules.options.csv.clone());
         }
-        schema.objects.take_if(|_| format == OutputFormat::Csv || rules.options.needs_all_members);
+        let is_json = matches!(schema.reader, Reader::Json(_));
+        schema.objects.take_if(|_| !is_json || rules.options.needs_all_members);
         Ok(InputSchema { flink: Some(rules), ..schema })
     }
 
@@ -339,14 +344,18 @@ impl InputSchema {
     }
 
     fn read_rows(&self, data: &[u8], reading: &Reading<'_>, receive: &mut dyn FnMut(RowResult)) {
-        let Ok(text) = str::from_utf8(data) else {
+        if matches!(self.reader, Reader::Raw) && !self.columns[0].kind.is_text() {
+            return receive(Ok(vec![Scalar::Bytes(data.to_vec())]));
+        }
+        let Ok(whole) = str::from_utf8(data) else {
             let compression = COMPRESSIONS.iter().find(|(start, _)| data.starts_with(start));
             return receive(Err(compression.map_or("the record is not UTF-8".to_owned(), |(_, name)| {
                 format!("the record is compressed with {name}. Decompress it first, in the producer or with processing")
             })));
         };
-        let text = text.strip_prefix('\u{feff}').unwrap_or(text);
+        let text = whole.strip_prefix('\u{feff}').unwrap_or(whole);
         match &self.reader {
+            Reader::Raw => receive(Ok(vec![Scalar::Text(whole.to_owned())])),
             // Flink skips an empty record.
             Reader::Json(_) if text.is_empty() && self.flink.is_some() => {}
             Reader::Json(paths) if self.is_exact => {

@@ -1,4 +1,4 @@
-//! Writes rows as Flink's formats `json`, `csv` and `debezium-json` do.
+//! Writes rows as Flink's formats `json`, `csv`, `raw` and `debezium-json` do.
 
 use std::io::Write;
 
@@ -9,7 +9,7 @@ use super::flink_value::{TimeForm, ValueFormat, is_plain_ascii, write_json_text}
 use super::{ColumnWriter, OutputFormat};
 use crate::flink_format::FormatOptions;
 use crate::relation::{Column, Relation};
-use crate::rows::{Rows, scalar};
+use crate::rows::{Rows, Scalar, scalar};
 use crate::types::Type;
 
 /// In CSV, a longer text always has quotes.
@@ -133,6 +133,11 @@ impl TableWriter {
                     writer.write_object(&self.members, row, &mut out);
                     out.extend_from_slice(end.as_bytes());
                 }
+                _ if self.options.is_raw => match scalar(&rows.columns[0], row) {
+                    Scalar::Text(text) => out.extend(text.into_bytes()),
+                    Scalar::Bytes(bytes) => out.extend(bytes),
+                    _ => {}
+                },
                 OutputFormat::Json => writer.write_object(&self.members, row, &mut out),
                 OutputFormat::Csv => {
                     writer.write_line(&self.members, row, &mut out);

@@ -12,11 +12,12 @@ const IDLE_MILLIS: i64 = 5_000;
 /// The options of the connectors for clients of AWS and for tuning. Flink does not check their names either.
 const PREFIXES_WITHOUT_EFFECT: [&str; 4] = ["aws.", "scan.", "source.", "sink."];
 /// Options of the formats for types that are not supported, or for the choice of a parser.
-const KEYS_WITHOUT_EFFECT: [&str; 4] = [
+const KEYS_WITHOUT_EFFECT: [&str; 5] = [
     "json.map-null-key.mode",
     "json.map-null-key.literal",
     "json.decode.json-parser.enabled",
     "property-version",
+    "raw.endianness",
 ];
 
 /// Settings that change results in Flink, with the values that they have here.
@@ -109,12 +110,16 @@ impl<'a> TableOptions<'a> {
         let is_format = |option: &&TableOption| ["format", "value.format"].contains(&&*option.key);
         let (formats, others): (Vec<_>, Vec<_>) = table.options.iter().partition(is_format);
         for option in formats {
-            let chosen = choice(option, &["json", "csv", "debezium-json"])?;
+            let chosen = choice(option, &["json", "csv", "debezium-json", "raw"])?;
             options.format = if chosen == 1 { OutputFormat::Csv } else { OutputFormat::Json };
-            options.is_changelog = chosen == 2;
+            (options.is_changelog, options.of_format.is_raw) = (chosen == 2, chosen == 3);
         }
         let has_connector = others.iter().any(|option| option.key == "connector");
-        let own_prefix = if options.format == OutputFormat::Json { "json." } else { "csv." };
+        let own_prefix = match options.format {
+            _ if options.of_format.is_raw => "raw.",
+            OutputFormat::Json => "json.",
+            OutputFormat::Csv => "csv.",
+        };
         for option in others {
             let key = option.key.strip_prefix("value.").unwrap_or(&option.key);
             let key = key.strip_prefix("debezium-").filter(|_| options.is_changelog).unwrap_or(key);
@@ -193,6 +198,7 @@ fn set_format_option(
         "csv.array-element-delimiter" => options.member_delimiter = character(option)?.to_string(),
         "csv.null-literal" => options.null_literal = Some(option.value.clone()),
         "csv.write-bigdecimal-in-scientific-notation" => options.has_exponents = Some(flag()?),
+        "raw.charset" => drop(choice(option, &["UTF-8"])?),
         _ => return Ok(false),
     }
     if options.ignores_errors && options.needs_all_members {

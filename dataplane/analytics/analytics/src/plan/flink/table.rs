@@ -86,6 +86,17 @@ fn stored_type(written: &DataType, options: &TableOptions<'_>) -> Result<Type, S
     Ok(kind)
 }
 
+/// Checks the types of the columns in the records of a table.
+fn check_raw(table: &Table, options: &TableOptions<'_>, kinds: &[&Type]) -> Result<(), SqlError> {
+    let fits = matches!(kinds, [kind] if kind.is_text() || matches!(kind, Type::Binary(_)));
+    if fits || !options.of_format.is_raw {
+        return Ok(());
+    }
+    let message =
+        format!("the table {} has the format raw, and so needs one column", table.name.text);
+    Err(SqlError::new(message).at(table.name.span).hint("Its type is STRING or BYTES"))
+}
+
 /// Flink's formats do not look at the length of a type.
 fn without_length(kind: Type) -> Type {
     match kind {
@@ -125,6 +136,7 @@ pub(super) fn source(
         let path = path.iter().map(|name| format!("['{name}']")).collect::<String>();
         columns.push(InputColumn { name, kind, path: Some(format!("${path}")) });
     }
+    check_raw(table, options, &Vec::from_iter(columns.iter().map(|it| &it.kind)))?;
     let field_widths = outermost.chunk_by(|one, next| one == next).map(<[_]>::len).collect();
     let rules = FlinkRules { options: options.of_format.clone(), field_widths };
     let schema = InputSchema::of_flink(options.format, columns, rules);
@@ -160,8 +172,10 @@ pub(super) fn sink(
         Member::add(&mut members, path, columns.len(), inner_time_form(kind).unwrap_or_default());
         let kind = stored_type(kind, options).map_err(|error| error.at(it.name.span))?;
         let kind = if settings.fits_texts || kind.is_text() { kind } else { without_length(kind) };
-        columns.push(column(&it.name.text, kind, *is_required));
+        // No record stands for NULL.
+        columns.push(column(&it.name.text, kind, *is_required || options.of_format.is_raw));
     }
+    check_raw(table, options, &Vec::from_iter(columns.iter().map(|it| &it.kind)))?;
     let position = |name: &Name| {
         let at = columns.iter().position(|column| column.name == name.text);
         let message = format!("the table {} has no column {}", table.name.text, name.text);

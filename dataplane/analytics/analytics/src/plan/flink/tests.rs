@@ -95,6 +95,24 @@ fn errors_say_what_to_write() {
 }
 
 #[test]
+fn a_raw_record_is_one_text_or_binary_value() {
+    let fits = "(a STRING) WITH (";
+    for (read, written, want) in [
+        ("(a STRING, b STRING) WITH (", fits, "the table given has the format raw"),
+        (fits, "(a INT) WITH (", "the table found has the format raw"),
+        ("(a STRING) WITH ('raw.charset' = 'UTF-16', ", fits, "Write UTF-8"),
+    ] {
+        let options = "'connector' = 'kinesis', 'stream' = 's', 'format' = 'raw')";
+        let code = format!(
+            "CREATE TABLE given {read}{options}; CREATE TABLE found {written}{options}; \
+             INSERT INTO found SELECT a FROM given"
+        );
+        let found = plan_flink(&code, Vec::new(), 0).err().map(|it| it.to_string());
+        assert!(found.as_ref().is_some_and(|it| it.contains(want)), "{code}: {found:?}");
+    }
+}
+
+#[test]
 fn changes_cannot_flow_through_further_clauses() {
     let totals = "(SELECT userId, COUNT(*) AS n, MAX(ts) AS t FROM clicks GROUP BY userId)";
     for (query, clause) in [
