@@ -35,6 +35,8 @@ pub(super) struct Append {
 struct FirstSend {
     call: PendingCall,
     peer: Peer,
+    /// Completes when another pod leads. It exists only after a wait for the reply, which most appends do not need.
+    replaced: Option<Pending<'static, ()>>,
     _slot: OwnedSemaphorePermit,
 }
 
@@ -61,7 +63,7 @@ impl Append {
         };
         let slot = Arc::clone(&self.proxy.call_slots).try_acquire_owned().ok()?;
         let call = peer.try_begin(self.next_call(), self.deadline)?;
-        Some(FirstSend { call, peer, _slot: slot })
+        Some(FirstSend { call, peer, replaced: None, _slot: slot })
     }
 
     fn next_call(&self) -> Call {
@@ -93,7 +95,7 @@ impl Append {
 
     /// Returns `None` if the append can begin again, because it has had no effect.
     async fn finish_first_send(&mut self) -> Option<Result<Reply, PeerError>> {
-        let FirstSend { call, peer, _slot } = self.first_send.take()?;
+        let FirstSend { call, peer, _slot, .. } = self.first_send.take()?;
         let reply = call.finish(&peer, self.proxy.replicas.until_replaced(&peer)).await;
         let is_repeated =
             can_repeat(&self.next_call(), &reply) && self.has_time_after(Duration::ZERO);
@@ -115,9 +117,21 @@ impl Append {
 
 impl RemoteAppend for Append {
     fn poll_stored_at_once(&mut self, context: &mut Context<'_>) -> Poll<Option<Appended>> {
-        let Some(first_send) = &mut self.first_send else { return Poll::Ready(None) };
-        let reply = ready!(pin!(first_send.call.reply()).poll(context)).cloned();
-        Poll::Ready(reply.and_then(|reply| self.convert(Ok(reply)).ok()))
+        let Some(FirstSend { call, peer, replaced, .. }) = &mut self.first_send else {
+            return Poll::Ready(None);
+        };
+        let reply = pin!(call.reply()).poll(context).map(Option::<&Reply>::cloned);
+        if let Poll::Ready(reply) = reply {
+            return Poll::Ready(reply.and_then(|reply| self.convert(Ok(reply)).ok()));
+        }
+        // A call to a leader that has stopped gets no reply.
+        let until_replaced = replaced.get_or_insert_with(|| {
+            let (proxy, peer) = (Arc::clone(&self.proxy), peer.clone());
+            Box::pin(async move { proxy.replicas.until_replaced(&peer).await })
+        });
+        ready!(until_replaced.as_mut().poll(context));
+        *replaced = None;
+        Poll::Ready(None)
     }
 
     fn result(self: Box<Self>) -> Pending<'static, Result<Appended, AppendError>> {
