@@ -46,10 +46,17 @@ pub(super) async fn write(cluster: &Cluster) -> bool {
     cluster.clients.history().is_stored(id)
 }
 
+/// Returns true if the checkpoint was stored.
+async fn store_checkpoint(cluster: &Cluster) -> bool {
+    let handle = cluster.gateways[1].handle(SHARD);
+    let lease = Lease { consumer: "archive".to_owned(), holder: 1 };
+    handle.claim(&lease, Duration::ZERO).await.is_ok()
+        && handle.set_checkpoint(&lease, &lease.consumer, Offset(1)).await.is_ok()
+}
+
 /// Reads, and stores more checkpoints than fit into the segments that exist.
 async fn consume(cluster: &Cluster) {
     let handle = cluster.gateways[1].handle(SHARD);
-    let lease = Lease { consumer: "archive".to_owned(), holder: 1 };
     let steps = async {
         for _ in 0..24 {
             while handle.start_offset().await.is_err()
@@ -58,8 +65,7 @@ async fn consume(cluster: &Cluster) {
                     .read(SHARD, &handle, cluster.known_end(), Duration::ZERO)
                     .await
                     .is_err()
-                || handle.claim(&lease, Duration::ZERO).await.is_err()
-                || handle.set_checkpoint(&lease, &lease.consumer, Offset(1)).await.is_err()
+                || !store_checkpoint(cluster).await
             {
                 sleep(millis(100)).await;
             }
@@ -78,10 +84,18 @@ pub(super) async fn full_disks() {
     let is_silent = |pod: &&Pod| {
         pod.progress(SHARD).is_some_and(|it| it.unavailable == Some(Unavailable::DiskFull))
     };
+    // Only commands can take the reserve of a disk.
+    let use_reserve = async {
+        loop {
+            store_checkpoint(&cluster).await;
+            sleep(millis(20)).await;
+        }
+    };
     tokio::select! {
         () = until(RECOVERY_MAX * 2, "full disks", || full.iter().all(is_silent)) => {}
         // With a journal, the small records of the writers take too little space.
         () = cluster.fill(usize::MAX) => {}
+        () = use_reserve => {}
     }
     if per_mille(500) {
         full.iter().for_each(|pod| pod.kill());
