@@ -7,7 +7,7 @@ WORKDIR /src
 COPY operator/flink .
 RUN mvn --quiet --batch-mode package
 
-FROM rust:1.95-slim-bookworm AS build
+FROM rust:1.100-slim-bookworm AS build
 # The image gets its glibc and its certificates from this stage.
 RUN apt-get update && apt-get install --yes --no-install-recommends ca-certificates libc6 protobuf-compiler python3-pip
 WORKDIR /src

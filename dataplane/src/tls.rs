@@ -7,16 +7,11 @@ use std::time::SystemTime;
 
 use anyhow::Context;
 use rustls::client::verify_server_name;
-use rustls::crypto::CryptoProvider;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use rustls::server::{ParsedCertificate, WebPkiClientVerifier};
 use rustls::{ClientConfig, RootCertStore, ServerConfig};
 use tokio_rustls::{TlsAcceptor, TlsConnector};
-
-fn provider() -> Arc<CryptoProvider> {
-    Arc::new(rustls::crypto::ring::default_provider())
-}
 
 /// A value that is loaded from files, and loaded again when the watched file changes.
 struct Reloaded<T> {
@@ -97,7 +92,7 @@ impl EndpointTls {
 }
 
 fn endpoint(cert: &Path, key: &Path) -> anyhow::Result<TlsAcceptor> {
-    let mut config = ServerConfig::builder_with_provider(provider())
+    let mut config = ServerConfig::builder_with_provider(tls_provider::get())
         .with_safe_default_protocol_versions()?
         .with_no_client_auth()
         .with_single_cert(read_chain(cert)?, read_key(key)?)
@@ -157,13 +152,14 @@ fn node(directory: &Path) -> anyhow::Result<(TlsAcceptor, TlsConnector)> {
     let roots = Arc::new(roots);
     let chain = read_chain(&directory.join("tls.crt"))?;
     let key = read_key(&directory.join("tls.key"))?;
-    let verifier = WebPkiClientVerifier::builder_with_provider(Arc::clone(&roots), provider());
-    let server = ServerConfig::builder_with_provider(provider())
+    let verifier =
+        WebPkiClientVerifier::builder_with_provider(Arc::clone(&roots), tls_provider::get());
+    let server = ServerConfig::builder_with_provider(tls_provider::get())
         .with_safe_default_protocol_versions()?
         .with_client_cert_verifier(verifier.build()?)
         .with_single_cert(chain.clone(), key.clone_key())
         .context("use the certificate of this node")?;
-    let client = ClientConfig::builder_with_provider(provider())
+    let client = ClientConfig::builder_with_provider(tls_provider::get())
         .with_safe_default_protocol_versions()?
         .with_root_certificates(roots)
         .with_client_auth_cert(chain, key)

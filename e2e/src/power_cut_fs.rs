@@ -12,10 +12,10 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime};
 
 use fuser::{
-    BackgroundSession, Config, Errno, FileAttr, FileHandle, FileType, Filesystem, FopenFlags,
-    Generation, INodeNo, LockOwner, MountOption, OpenFlags, RenameFlags, ReplyAttr, ReplyCreate,
-    ReplyData, ReplyDirectory, ReplyEmpty, ReplyEntry, ReplyOpen, ReplyWrite, Request, TimeOrNow,
-    WriteFlags,
+    BackgroundSession, Config, Errno, FallocateFlags, FileAttr, FileHandle, FileType, Filesystem,
+    FopenFlags, Generation, INodeNo, LockOwner, Mode, MountOption, OpenFlags, Owner, RenameFlags,
+    ReplyAttr, ReplyCreate, ReplyData, ReplyDirectory, ReplyEmpty, ReplyEntry, ReplyOpen,
+    ReplyWrite, Request, SecurityContext, SetAttr, WriteFlags,
 };
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
@@ -279,22 +279,13 @@ impl Filesystem for Served {
         &self,
         _: &Request,
         ino: INodeNo,
-        _: Option<u32>,
-        _: Option<u32>,
-        _: Option<u32>,
-        size: Option<u64>,
-        _: Option<TimeOrNow>,
-        _: Option<TimeOrNow>,
-        _: Option<SystemTime>,
+        changes: SetAttr,
         _: Option<FileHandle>,
-        _: Option<SystemTime>,
-        _: Option<SystemTime>,
-        _: Option<SystemTime>,
-        _: Option<fuser::BsdFileFlags>,
+        _: bool,
         reply: ReplyAttr,
     ) {
         let mut disk = lock(&self.disk);
-        if let (Some(size), Ok(file)) = (size, disk.file(ino)) {
+        if let (Some(size), Ok(file)) = (changes.size, disk.file(ino)) {
             file.resize(index(size));
         }
         match disk.attributes(ino) {
@@ -303,7 +294,17 @@ impl Filesystem for Served {
         }
     }
 
-    fn mkdir(&self, _: &Request, parent: INodeNo, name: &OsStr, _: u32, _: u32, reply: ReplyEntry) {
+    fn mkdir(
+        &self,
+        _: &Request,
+        parent: INodeNo,
+        name: &OsStr,
+        _: Mode,
+        _: Mode,
+        _: Owner,
+        _: &[SecurityContext<'_>],
+        reply: ReplyEntry,
+    ) {
         let node = Node::Directory(Directory::default());
         send_entry(lock(&self.disk).create(parent, name, node), reply);
     }
@@ -328,6 +329,7 @@ impl Filesystem for Served {
         new_parent: INodeNo,
         new_name: &OsStr,
         _: RenameFlags,
+        _: Option<Owner>,
         reply: ReplyEmpty,
     ) {
         let mut disk = lock(&self.disk);
@@ -348,9 +350,12 @@ impl Filesystem for Served {
         _: &Request,
         parent: INodeNo,
         name: &OsStr,
-        _: u32,
-        _: u32,
-        _: i32,
+        _: Mode,
+        _: Mode,
+        _: OpenFlags,
+        _: bool,
+        _: Owner,
+        _: &[SecurityContext<'_>],
         reply: ReplyCreate,
     ) {
         match lock(&self.disk).create(parent, name, Node::File(File::default())) {
@@ -361,7 +366,7 @@ impl Filesystem for Served {
         }
     }
 
-    fn open(&self, _: &Request, _: INodeNo, _: OpenFlags, reply: ReplyOpen) {
+    fn open(&self, _: &Request, _: INodeNo, _: OpenFlags, _: bool, reply: ReplyOpen) {
         reply.opened(FileHandle(0), FopenFlags::empty());
     }
 
@@ -450,7 +455,7 @@ impl Filesystem for Served {
         _: FileHandle,
         offset: u64,
         length: u64,
-        _: i32,
+        _: FallocateFlags,
         reply: ReplyEmpty,
     ) {
         let size = index(offset + length);

@@ -16,7 +16,7 @@ use rustls_pki_types::{CertificateDer, ServerName};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
-use tokio_rustls::rustls::{ClientConfig, RootCertStore, crypto::ring};
+use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
 use crate::args::CheckArgs;
 
@@ -64,7 +64,7 @@ impl Endpoint {
                 for root in roots {
                     store.add(root.context("read --ca-file")?).context("read --ca-file")?;
                 }
-                let provider = Arc::new(ring::default_provider());
+                let provider = tls_provider::get();
                 let config = ClientConfig::builder_with_provider(provider)
                     .with_safe_default_protocol_versions()?
                     .with_root_certificates(store)

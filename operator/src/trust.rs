@@ -30,7 +30,7 @@ use resources::Stream;
 use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer};
 use serde_json::Value;
-use tokio_rustls::rustls::{self, ClientConfig, RootCertStore, crypto::ring};
+use tokio_rustls::rustls::{self, ClientConfig, RootCertStore};
 
 use crate::execute::post_params;
 use crate::pki::{Authority, PkiError, Subject, is_current, new_authority};
@@ -331,7 +331,7 @@ fn client_tls(authority: &Authority, now: UnixMillis) -> Result<ClientConfig, Tr
     }
     let certificate = CertificateDer::from_pem_slice(issued.certificate.as_bytes());
     let key = PrivateKeyDer::from_pem_slice(issued.key.as_bytes()).map_err(TrustError::Pem)?;
-    ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
+    ClientConfig::builder_with_provider(tls_provider::get())
         .with_safe_default_protocol_versions()
         .map_err(TrustError::Tls)?
         .with_root_certificates(roots)
@@ -429,7 +429,7 @@ mod tests {
         let authority = text(&secret, AUTHORITY_ENTRY).unwrap();
         let mut roots = RootCertStore::empty();
         roots.add(CertificateDer::from_pem_slice(authority.as_bytes()).unwrap()).unwrap();
-        let provider = Arc::new(ring::default_provider());
+        let provider = tls_provider::get();
         let clients = rustls::server::WebPkiClientVerifier::builder_with_provider(
             Arc::new(roots),
             Arc::clone(&provider),

@@ -13,7 +13,6 @@ fn main() {
     build.file(include.join("../src/static.c")).include(&include).warnings(false);
     // Also for tests and quick builds, in which every crate would wait for the allocator.
     build.opt_level(3).define("NDEBUG", None).flag("-ftls-model=initial-exec");
-    build.define("MI_ENABLE_LARGE_PAGES", "0");
     // Pages must not be smaller than those of the system, which can have 64 KiB on other processors.
     if env::var("CARGO_CFG_TARGET_ARCH").is_ok_and(|arch| arch == "x86_64") {
         build.define("MI_ARENA_SLICE_SHIFT", "14");

@@ -18,7 +18,6 @@ use resource_rules::names;
 use resources::analytics_app::ChosenParallelism;
 use resources::{AnalyticsApp, DeliveryStream};
 use serde_json::{Value, json};
-use tokio_rustls::rustls::crypto::ring;
 
 use super::shared::{ControllerParts, Reconciled};
 use crate::events;
@@ -216,7 +215,7 @@ fn program_key(secret: Option<&Value>) -> ProgramKey {
         return ProgramKey { id, secret };
     }
     let mut random = [0; 28];
-    let filled = ring::default_provider().secure_random.fill(&mut random);
+    let filled = tls_provider::get().secure_random.fill(&mut random);
     filled.expect("the system has random numbers");
     let hex = |bytes: &[u8]| bytes.iter().map(|byte| format!("{byte:02X}")).collect::<String>();
     ProgramKey { id: format!("LEAT{}", hex(&random[..8])), secret: hex(&random[8..]) }

@@ -11,8 +11,9 @@ pub(crate) fn encode<'a>(parts: impl IntoIterator<Item = &'a Scalar>) -> Scalar 
     Scalar::Bytes(parts.into_iter().fold(Vec::new(), append))
 }
 
-pub(crate) fn append(bytes: Vec<u8>, part: &Scalar) -> Vec<u8> {
-    postcard::to_extend(part, bytes).expect("writing to memory cannot fail")
+pub(crate) fn append(mut bytes: Vec<u8>, part: &Scalar) -> Vec<u8> {
+    postcard::to_extend(part, &mut bytes).expect("writing to memory cannot fail");
+    bytes
 }
 
 pub(crate) fn decode(mut bytes: &[u8]) -> impl Iterator<Item = Scalar> {

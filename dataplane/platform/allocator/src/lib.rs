@@ -1,7 +1,7 @@
 //! The memory allocator of the data plane. A program gets it with `use allocator as _`.
 //!
-//! mimalloc keeps a page for each size class and thread. With its default pages of up to 4 MiB, most resident memory is
-//! free, and Nexmark's queries need about twice the memory. `build.rs` makes the pages smaller.
+//! mimalloc keeps a page for each size class and thread. With its default pages, much resident memory is free.
+//! `build.rs` makes the pages smaller.
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;

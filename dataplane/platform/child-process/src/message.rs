@@ -8,7 +8,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 pub fn write(output: &mut impl Write, message: &impl Serialize) -> io::Result<()> {
-    let bytes = postcard::to_allocvec(message).map_err(invalid)?;
+    let bytes = postcard::to_vec(message).map_err(invalid)?;
     output.write_all(&u32::try_from(bytes.len()).map_err(invalid)?.to_le_bytes())?;
     output.write_all(&bytes)
 }

@@ -127,7 +127,7 @@ pub fn tls_acceptor(name: &str) -> (String, TlsAcceptor) {
     let key = KeyPair::generate().unwrap();
     let params = CertificateParams::new(vec![name.to_owned()]).unwrap();
     let certificate = params.signed_by(&key, &Issuer::from_params(&ca_params, &ca_key)).unwrap();
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = tls_provider::get();
     let config = ServerConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()
         .unwrap()

@@ -6,7 +6,6 @@ use std::sync::Arc;
 use anyhow::{Context, ensure};
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::{WebPkiServerVerifier, verify_server_name};
-use rustls::crypto::ring::default_provider;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::{
@@ -27,8 +26,7 @@ pub(crate) fn config(bundle: Option<&Path>) -> anyhow::Result<ClientConfig> {
     let mut roots = RootCertStore::empty();
     roots.add_parsable_certificates(trusted.iter().cloned());
     ensure!(!roots.is_empty(), "no CA certificates were found; set AWS_CA_BUNDLE to a file in PEM");
-    let strict =
-        WebPkiServerVerifier::builder_with_provider(roots.into(), default_provider().into());
+    let strict = WebPkiServerVerifier::builder_with_provider(roots.into(), tls_provider::get());
     let verifier = Arc::new(Verifier { strict: strict.build()?, trusted });
     Ok(builder()?.dangerous().with_custom_certificate_verifier(verifier).with_no_client_auth())
 }
@@ -39,8 +37,7 @@ pub(crate) fn unused_config() -> anyhow::Result<ClientConfig> {
 }
 
 fn builder() -> Result<ConfigBuilder<ClientConfig, WantsVerifier>, Error> {
-    ClientConfig::builder_with_provider(default_provider().into())
-        .with_safe_default_protocol_versions()
+    ClientConfig::builder_with_provider(tls_provider::get()).with_safe_default_protocol_versions()
 }
 
 /// Also accepts a server whose own certificate is trusted and is that of a CA, as `openssl req -x509` makes it. AWS's

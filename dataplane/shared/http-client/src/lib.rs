@@ -3,7 +3,7 @@
 //! - reqwest panics unless the process has a default provider of cryptography.
 //! - By default, reqwest builds no client on a machine without certificate authorities, not even for plain HTTP.
 
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock};
 
 use reqwest::ClientBuilder;
 
@@ -18,7 +18,7 @@ pub fn prepare() -> SystemTls {
     static SYSTEM: OnceLock<SystemTls> = OnceLock::new();
     *SYSTEM.get_or_init(|| {
         // The only error is that the provider is installed already.
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        let _ = Arc::unwrap_or_clone(tls_provider::get()).install_default();
         SystemTls { has_no_authorities: rustls_native_certs::load_native_certs().certs.is_empty() }
     })
 }

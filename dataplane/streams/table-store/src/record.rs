@@ -44,7 +44,7 @@ pub(crate) struct SnapshotItem<'a> {
 
 impl TableRecord<'_> {
     pub(crate) fn encode(&self) -> Vec<u8> {
-        postcard::to_allocvec(self).expect("all lists have a known length")
+        postcard::to_vec(self).expect("all lists have a known length")
     }
 
     pub(crate) fn to_buffer(&self) -> RecordBuffer {

@@ -135,8 +135,7 @@ impl StoredFaces {
             collection.faces = None;
             return Ok(());
         }
-        let plain =
-            postcard::to_allocvec(&Format::First { fingerprint: self.fingerprint.0, faces });
+        let plain = postcard::to_vec(&Format::First { fingerprint: self.fingerprint.0, faces });
         let wanted = collection.spec.encryption.as_ref().map_or(keys.first_id(), |it| &it.key_id);
         // A wrong id in the spec must not prevent a deletion.
         let before =

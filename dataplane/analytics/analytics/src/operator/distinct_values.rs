@@ -31,7 +31,7 @@ pub(super) struct DistinctValues {
 }
 
 /// For each call and each row of a batch, the windows in which the row is the first one with its value.
-pub(super) struct FirstOccurrences(Vec<Vec<SmallVec<[WindowRange; 1]>>>);
+pub(super) struct FirstOccurrences(Vec<Vec<SmallVec<WindowRange, 1>>>);
 
 impl DistinctValues {
     pub(super) fn new(settings: &DistinctSettings, storage: &StateStorage) -> DistinctValues {
@@ -80,7 +80,7 @@ fn insert(
     known: &mut Vec<WindowRange>,
     (first, last): WindowRange,
     step: i64,
-) -> SmallVec<[WindowRange; 1]> {
+) -> SmallVec<WindowRange, 1> {
     let start = known.partition_point(|known| known.1.saturating_add(step) < first);
     let end = known.partition_point(|known| known.0.saturating_sub(step) <= last);
     let (mut new, mut next, mut joined) = (SmallVec::new(), first, (first, last));

@@ -253,7 +253,7 @@ mod tests {
     #[test]
     fn a_count_keeps_the_stored_form_of_all_groups() {
         let stored = [&[1, 3][..], &[0; 20]].concat();
-        assert_eq!(postcard::to_allocvec(&Group::Count(3)).unwrap(), stored);
+        assert_eq!(postcard::to_vec(&Group::Count(3)).unwrap(), stored);
         let mut group = Group::Count(4);
         merge(&[], &mut group, &postcard::from_bytes(&stored).unwrap());
         assert!(matches!(group, Group::Count(7)));

@@ -58,7 +58,7 @@ pub struct WrittenCheckpoint {
 
 impl Checkpoint {
     pub(crate) fn value(&mut self, value: &impl Serialize) -> StateResult {
-        let bytes = postcard::to_allocvec(value)?;
+        let bytes = postcard::to_vec(value)?;
         self.later(move |written| {
             written.bytes.extend(bytes);
             Ok(())
@@ -87,7 +87,7 @@ impl Checkpoint {
 
 impl WrittenCheckpoint {
     pub(super) fn value(&mut self, value: &impl Serialize) -> StateResult {
-        self.bytes = postcard::to_extend(value, std::mem::take(&mut self.bytes))?;
+        postcard::to_extend(value, &mut self.bytes)?;
         Ok(())
     }
 

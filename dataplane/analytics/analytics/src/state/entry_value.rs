@@ -59,7 +59,7 @@ impl<'a, V: Clone + Serialize + DeserializeOwned> LazyValue<'a, V> {
             LazyValue::Encoded(bytes) => Ok(bytes),
             LazyValue::Decoded(value) => {
                 buffer.clear();
-                *buffer = postcard::to_extend(value, std::mem::take(buffer))?;
+                postcard::to_extend(value, buffer)?;
                 Ok(buffer)
             }
         }

@@ -7,7 +7,7 @@ use smallvec::SmallVec;
 
 /// Bytes that need no allocation if they are few. The start and the end of a window and a number fit.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Key(SmallVec<[u8; 32]>);
+pub(crate) struct Key(SmallVec<u8, 32>);
 
 impl Key {
     pub(crate) fn heap_bytes(&self) -> usize {
@@ -17,7 +17,7 @@ impl Key {
 
 impl From<&[u8]> for Key {
     fn from(bytes: &[u8]) -> Key {
-        Key(SmallVec::from_slice(bytes))
+        Key(SmallVec::from(bytes))
     }
 }
 

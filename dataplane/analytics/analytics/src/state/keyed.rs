@@ -183,7 +183,7 @@ fn for_each_combined<V: StateValue>(
     let order = sorted_positions(entries.len(), |at| &entries[at].key);
     let sorted = order.chunks(FETCHED_ENTRIES).flat_map(|chunk| {
         let fetched = chunk.iter().map(|at| (&*entries[*at].key, entries[*at]));
-        fetched.collect::<SmallVec<[_; FETCHED_ENTRIES]>>()
+        fetched.collect::<SmallVec<_, FETCHED_ENTRIES>>()
     });
     merge(sorted, runs, |key, entry, stored| {
         let stored = stored.map(|found| found.map(LazyValue::Encoded));
@@ -219,7 +219,7 @@ impl<V: StateValue> OlderValues<V> {
         let frozen = self.flush.as_ref().and_then(|flush| flush.table.find(hash, key));
         let mut needs_older =
             frozen.is_none_or(|it| matches!(it.entry_value(), EntryValue::Partial(_)));
-        let mut stored: SmallVec<[Cursor<'_>; 1]> = SmallVec::new();
+        let mut stored: SmallVec<Cursor<'_>, 1> = SmallVec::new();
         let (mut runs, hash) = (self.runs.iter().rev(), LazyCell::new(|| filter_hash(key)));
         while needs_older && let Some(run) = runs.next() {
             if let Some(entry) = run.find(key, *hash)? {

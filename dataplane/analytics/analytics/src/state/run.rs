@@ -142,7 +142,7 @@ impl<'a> RunWriter<'a> {
             (first.clone(), blob.file.number(), blob.offset, blob.length)
         };
         let blocks: Vec<IndexEntry> = self.blocks.iter().map(entry).collect();
-        let mut index = postcard::to_allocvec(&(blocks, &self.filter, self.entries))?;
+        let mut index = postcard::to_vec(&(blocks, &self.filter, self.entries))?;
         let index = self.appender.append(&mut index)?;
         Ok(Run::new(self.blocks, self.filter, self.entries, index))
     }

@@ -1,7 +1,10 @@
 //! The files with state, and the bytes in them.
 
+use std::convert::Infallible;
 use std::io;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+
+use postcard::{DeserializerError, SerializerError, UnexpectedEnd};
 
 /// A file is removed when none of its bytes is in use, so it should not be large.
 const FILE_BYTES_MAX: u64 = 16 << 20;
@@ -57,8 +60,14 @@ impl From<io::Error> for StateError {
     }
 }
 
-impl From<postcard::Error> for StateError {
-    fn from(error: postcard::Error) -> StateError {
+impl<E> From<SerializerError<E, Infallible>> for StateError {
+    fn from(error: SerializerError<E, Infallible>) -> StateError {
+        StateError::Damaged(error.to_string())
+    }
+}
+
+impl From<DeserializerError<UnexpectedEnd, Infallible>> for StateError {
+    fn from(error: DeserializerError<UnexpectedEnd, Infallible>) -> StateError {
         StateError::Damaged(error.to_string())
     }
 }

@@ -30,7 +30,7 @@ fn bytes_of(timer: &Timer) -> usize {
 
 impl Encode for Vec<Timer> {
     fn encode(&self) -> StateResult<Vec<u8>> {
-        Ok(postcard::to_allocvec(self)?)
+        Ok(postcard::to_vec(self)?)
     }
 
     fn decode(bytes: &[u8]) -> StateResult<Vec<Timer>> {

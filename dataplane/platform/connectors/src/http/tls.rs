@@ -22,7 +22,7 @@ pub fn client_config(
     tls: &TlsSettings,
     secrets: &dyn Secrets,
 ) -> Result<ClientConfig, TransferError> {
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = tls_provider::get();
     let verifier: Arc<dyn ServerCertVerifier> = if tls.insecure_skip_verify {
         Arc::new(AnyCertificateVerifier(provider.signature_verification_algorithms))
     } else {
