@@ -5,6 +5,6 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 
 [ $# -gt 0 ] || set -- licenses sources bans
-e2e/setup.sh python3-venv
+e2e/setup.sh
 # The Python packages of the tests include cargo-deny as a binary.
 PATH=$PWD/e2e/.venv/bin:$PATH cargo deny --log-level error --config .deny.toml check "$@"

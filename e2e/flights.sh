@@ -8,8 +8,8 @@ work=target/flights
 rm -rf "$work"
 mkdir -p "$work"
 
-e2e/packages.sh python3-venv
-/usr/bin/python3 -m venv "$work/python"
+e2e/check-python.sh
+python3 -m venv "$work/python"
 # Download in the background, while the build uses the processor.
 (
     pip() { "$work/python/bin/pip" --quiet --disable-pip-version-check "$@"; }

@@ -7,5 +7,5 @@ source e2e/build-settings.sh
 source e2e/short-lived.sh
 export CARGO_TERM_COLOR=never
 
-e2e/packages.sh python3
-exec /usr/bin/python3 -u -m e2e.runner "$@"
+e2e/check-python.sh
+exec python3 -u -m e2e.runner "$@"

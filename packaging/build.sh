@@ -8,8 +8,8 @@ cd "$(dirname "$0")/.."
 glibc=2.17
 target=$(uname -m)-unknown-linux-gnu
 
-e2e/packages.sh build-essential protobuf-compiler python3-venv >&2
-[ -x target/zig/bin/pip ] || /usr/bin/python3 -m venv target/zig
+e2e/packages.sh build-essential protobuf-compiler >&2
+[ -x target/zig/bin/pip ] || python3 -m venv target/zig
 target/zig/bin/pip install --quiet --disable-pip-version-check cargo-zigbuild==0.24.1 ziglang==0.17.1 >&2
 unset CARGO_TARGET_DIR RUSTC_WORKSPACE_WRAPPER RUSTFLAGS
 PATH=$PWD/target/zig/bin:$PATH cargo zigbuild --release --locked --target "$target.$glibc" \

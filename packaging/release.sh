@@ -18,7 +18,7 @@ git diff --quiet HEAD || echo "warning: the programs will name a commit, but the
 
 # The short steps come first, so that a missing tool does not stop the script after the long build.
 echo "=== chart"
-e2e/packages.sh build-essential ca-certificates debhelper python3-venv javac:default-jdk-headless mvn:maven
+e2e/packages.sh build-essential ca-certificates debhelper javac:default-jdk-headless mvn:maven
 command -v helm >/dev/null || e2e/download.sh helm-4 || { echo "install Helm or micromamba" >&2; exit 1; }
 PATH=$PATH:$PWD/target/helm-4/bin helm package charts/leat --destination "$files" >/dev/null
 
@@ -37,7 +37,7 @@ cp LICENSE "$files/NOTICES.txt" "$contents"
 tar --owner=0 --group=0 --sort=name -C "$work" -czf "$files/${contents##*/}.tar.gz" "${contents##*/}"
 
 echo "=== wheel"
-/usr/bin/python3 -m venv "$work/python"
+python3 -m venv "$work/python"
 LEAT_PROGRAMS=$contents "$work/python/bin/pip" wheel --quiet --no-deps --wheel-dir "$files" packaging/python
 
 echo "=== Debian package"

@@ -3,7 +3,7 @@
 # from the clone's git URL, removes the clone, and pastes the other commands again. It builds Leat twice.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-e2e/setup.sh python3-venv
+e2e/setup.sh
 
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT

@@ -13,7 +13,7 @@ cd "$folder"
 (cd "$release" && sha256sum --check --quiet SHA256SUMS)
 
 install_python() {
-    /usr/bin/python3 -m venv python
+    python3 -m venv python
     python/bin/pip install --quiet --disable-pip-version-check --no-compile \
         --constraint "$repository/e2e/clients/constraints.txt" boto3 "$@"
 }

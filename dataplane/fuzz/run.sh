@@ -6,7 +6,7 @@ cd "$(dirname "$0")"
 seconds=${1:?run.sh SECONDS, for each target}
 
 # The Python packages of the tests contain a compiled cargo-fuzz.
-../../e2e/setup.sh python3-venv
+../../e2e/setup.sh
 PATH=$(cd ../../e2e/.venv/bin && pwd):$PATH
 targets=$(cargo +nightly fuzz list)
 failed=()

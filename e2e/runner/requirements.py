@@ -117,11 +117,10 @@ CHROMIUM = Requirement(
     lambda: Path("/usr/bin/chromium").exists() or platform.freedesktop_os_release()["ID"] == "debian",
     is_tool=True,
 )
-NODE_20 = Requirement(
-    "the tools of the console need Node.js 20.19, 22.12 or later",
+NODE = Requirement(
+    "the tools of the console need Node.js 26 or later",
     "put such a Node.js and npm into PATH (https://nodejs.org)",
-    # These are the versions that can require ES modules.
-    lambda: succeeds("command -v npm && node --print process.features.require_module | grep -Fx true"),
+    lambda: succeeds("command -v npm && node --eval 'process.exit(+(parseInt(process.versions.node) < 26))'"),
     is_tool=True,
 )
 JQ_1_6 = Requirement(

@@ -19,7 +19,7 @@ COMPILER = Setup("compiler", "e2e/packages.sh build-essential protobuf-compiler"
 JQ = Setup("jq", "e2e/packages.sh jq:jq")
 NEXTEST = Setup("nextest", "e2e/download.sh nextest")
 BUILD = Setup("build", "cargo build --locked --workspace --bins --tests --keep-going")
-PYTHON = Setup("python", "e2e/setup.sh python3-venv")
+PYTHON = Setup("python", "e2e/setup.sh")
 TOOLS = Setup(
     "tools", "e2e/packages.sh curl faketime ffmpeg openssl && e2e/download.sh flights && e2e/download.sh vega"
 )
@@ -158,9 +158,9 @@ CORE = Suite(
         Script("without-default-features", "e2e/lint.sh standalone", [COMPILER], [needs.NAMED_RUST], minutes_max=30),
         Script("workflows", "e2e/lint.sh workflows", [ACTIONLINT], [needs.MICROMAMBA]),
         Script("ruff-and-mypy", "e2e/lint.sh python", [PYTHON]),
-        Script("console", "dataplane/console/check.sh", [CONSOLE_TOOLS], [needs.NODE_20]),
+        Script("console", "dataplane/console/check.sh", [CONSOLE_TOOLS], [needs.NODE]),
         Script("licences", "e2e/deny.sh", [PYTHON]),
-        Script("runner", "/usr/bin/python3 -m unittest e2e/runner/tests/test_*.py", RUST),
+        Script("runner", "python3 -m unittest e2e/runner/tests/test_*.py", RUST),
         RustTests("crates", CRATES),
         Script("simulator", SIMULATIONS, [COMPILER], [needs.LONG_RUN], minutes_max=150),
         RustTests("standalone", f"{STANDALONE} | {DELIVERY_SMOKE}", [*BASE, ONNX_RUNTIME]),
@@ -204,8 +204,8 @@ SUITES = [
         "console",
         "every view in Chromium, and the sign-in at a gateway",
         [
-            Script("views", "npm --prefix dataplane/console test", VIEWS, [needs.NODE_20, needs.CHROMIUM]),
-            RustTests("gateway", CONSOLE, [*BROWSER, CLUSTER], [needs.NODE_20, needs.CHROMIUM, *NODES]),
+            Script("views", "npm --prefix dataplane/console test", VIEWS, [needs.NODE, needs.CHROMIUM]),
+            RustTests("gateway", CONSOLE, [*BROWSER, CLUSTER], [needs.NODE, needs.CHROMIUM, *NODES]),
         ],
     ),
     Suite(

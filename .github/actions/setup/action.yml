@@ -8,7 +8,10 @@ runs:
       init-shell: none
   - uses: actions/setup-node@v4
     with:
-      node-version: 22
+      node-version: 26
+  - uses: actions/setup-python@v5
+    with:
+      python-version-file: .python-version
   - name: Install the Rust that Cargo.toml names
     shell: bash
     run: |

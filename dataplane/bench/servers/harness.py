@@ -38,7 +38,7 @@ class Load(NamedTuple):
     measured: int
     shape: Shape = Shape()
 
-    def times(self, factor: float) -> "Load":
+    def times(self, factor: float) -> Load:
         warm_up, measured = (max(1, round(records * factor / RECORDS_STEP)) * RECORDS_STEP for records in self[:2])
         return Load(warm_up, measured, self.shape)
 

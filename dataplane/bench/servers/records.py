@@ -28,7 +28,7 @@ class Traffic(NamedTuple):
     records_per_request: int
 
     @staticmethod
-    def parse(text: str) -> "Traffic":
+    def parse(text: str) -> Traffic:
         return Traffic(*map(int, text.split("x")))
 
     def __str__(self) -> str:

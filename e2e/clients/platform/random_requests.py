@@ -110,7 +110,7 @@ def send(service: str, operation: str, stream_arn: str, seeks_limits: bool) -> d
         request |= named or {"StreamARN" if "StreamARN" in shape.members else "ResourceARN": stream_arn}
         try:
             getattr(api(service), xform_name(operation))(**request)
-        except (ClientError, ParamValidationError):
+        except ClientError, ParamValidationError:
             continue
         return request
     return None

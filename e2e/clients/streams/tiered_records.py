@@ -12,7 +12,6 @@ import time
 import uuid
 from collections.abc import Callable, Iterator
 from pathlib import Path
-from typing import TypeVar
 
 import boto3
 from botocore.config import Config
@@ -22,7 +21,6 @@ RECORD_BYTES = 100_000
 RECORDS_IN_REQUEST = 5
 OUTAGE_SECONDS_MAX = 120
 
-Result = TypeVar("Result")
 kinesis = boto3.client("kinesis", config=Config(retries={"total_max_attempts": 1}))
 
 
@@ -30,12 +28,12 @@ def data_of(key: str) -> bytes:
     return random.Random(key).randbytes(RECORD_BYTES)
 
 
-def retried(call: Callable[[], Result]) -> Result:
+def retried[Result](call: Callable[[], Result]) -> Result:
     deadline = time.monotonic() + OUTAGE_SECONDS_MAX
     while True:
         try:
             return call()
-        except (BotoCoreError, ClientError, BlockingIOError):
+        except BotoCoreError, ClientError, BlockingIOError:
             if deadline < time.monotonic():
                 raise
             time.sleep(0.1)

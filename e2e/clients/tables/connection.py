@@ -33,7 +33,7 @@ class Connection:
         try:
             self.http.request("POST", "/", body, self.signature | headers)
             reply = json.loads(self.http.getresponse().read() or "{}")
-        except (OSError, http.client.HTTPException):
+        except OSError, http.client.HTTPException:
             self.http.close()
             return {"Error": "NoResponse"}
         if "__type" in reply:

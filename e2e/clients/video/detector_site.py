@@ -6,16 +6,15 @@ import subprocess
 import time
 import urllib.request
 from collections.abc import Callable
-from typing import Any, TypeVar
+from typing import Any
 
 from e2e.clients.video.video_analysis import records
 from e2e.clients.video.video_cases import Server
 
-T = TypeVar("T")
 WAIT_SECONDS_MAX = 180
 
 
-def wait(what: str, check: Callable[[], T | None]) -> T:
+def wait[T](what: str, check: Callable[[], T | None]) -> T:
     deadline = time.time() + WAIT_SECONDS_MAX
     while not (found := check()):
         assert time.time() < deadline, f"waited in vain for {what}"

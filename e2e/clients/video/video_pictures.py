@@ -109,7 +109,7 @@ def check_resumed_producer(endpoint: str, media: Media) -> None:
     for body in [fragment, fragment[len(cluster(media.frames[:2])) :]]:
         try:
             put_media(endpoint, "resumed", [body], START)
-        except (http.client.HTTPException, ConnectionError):
+        except http.client.HTTPException, ConnectionError:
             continue
         raise AssertionError("the connection was not closed")
 

@@ -42,11 +42,11 @@ class Media:
     tracks: list[Track]
     frames: list[Frame]
 
-    def with_audio(self, audio: "Media") -> "Media":
+    def with_audio(self, audio: Media) -> Media:
         added = [replace(frame, track=len(self.tracks) + 1, is_key=False) for frame in audio.frames]
         return Media(self.tracks + audio.tracks, sorted(self.frames + added, key=lambda frame: frame.time_ms))
 
-    def shifted(self, by_ms: int) -> "Media":
+    def shifted(self, by_ms: int) -> Media:
         return Media(self.tracks, [replace(frame, time_ms=frame.time_ms + by_ms) for frame in self.frames])
 
     def clusters(self) -> list[bytes]:
