@@ -1,6 +1,6 @@
 module leat.dev/e2e/destinations/gcs
 
-go 1.26
+go 1.27.0
 
 require github.com/fsouza/fake-gcs-server v1.56.1
 

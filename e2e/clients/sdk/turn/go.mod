@@ -1,6 +1,6 @@
 module leat/e2e/clients/turn
 
-go 1.26
+go 1.27.0
 
 require (
 	github.com/pion/logging v0.2.4
