@@ -210,7 +210,7 @@ impl ResourceKind {
 
     async fn rows(self, client: &Client, leat: &Client) -> Result<Vec<Row>, CallError> {
         let items = self.listing().items(client).await?;
-        let leat = Some(leat).filter(|_| client.is_leat());
+        let leat = client.is_leat().then_some(leat);
         let describe = async |item| match self {
             ResourceKind::Streams => describe_stream(client, leat, item).await,
             ResourceKind::Deliveries => describe_delivery(client, leat, item).await,

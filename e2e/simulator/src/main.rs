@@ -69,7 +69,7 @@ fn run_seeds(scenario: &Scenario, options: RunOptions, count: u64) -> u64 {
         (next < count && failures.load(Ordering::Relaxed) < FAILURES_MAX).then_some(next + 1)
     };
     let work = || {
-        while let Ok(number) = next.fetch_update(Ordering::Relaxed, Ordering::Relaxed, take) {
+        while let Ok(number) = next.try_update(Ordering::Relaxed, Ordering::Relaxed, take) {
             let seed = options.seed.wrapping_add(number);
             let outcome = scenario.run(RunOptions { seed, ..options });
             if options.prints_trace {

@@ -160,7 +160,7 @@ fn put_for_delivery(leat: &Leat) {
 
 fn count_undelivered(files: &Files) -> usize {
     // Each write begins a block, and these records are short.
-    let blocks = files.values().flat_map(|content| content.chunks_exact(4_096));
+    let blocks = files.values().flat_map(|content| content.as_chunks::<4_096>().0);
     blocks.filter(|block| block[..200].windows(11).any(|it| it == b"undelivered")).count()
 }
 

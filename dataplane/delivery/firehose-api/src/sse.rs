@@ -81,7 +81,7 @@ impl EncryptionDescription {
             false => format!("arn:aws:kms:{region}:{account}:key/{key_id}"),
         };
         EncryptionDescription {
-            key_arn: Some(arn).filter(|_| !is_owned),
+            key_arn: (!is_owned).then_some(arn),
             key_type: Some(if is_owned { OWNED } else { MANAGED }),
             status: "ENABLED",
         }

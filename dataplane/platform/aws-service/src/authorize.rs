@@ -44,7 +44,7 @@ pub async fn authorize<T: Target>(
         (PolicyDecision::Allow, false) => permission.is_open_to_other_accounts,
     };
     if !is_allowed {
-        let decision = Some(decision).filter(|_| service.declaration().has_resource_policies);
+        let decision = service.declaration().has_resource_policies.then_some(decision);
         return Err(access_denied(caller, is_owner, action, &target.arn(identity), decision));
     }
     for additional in target.additional_permissions() {

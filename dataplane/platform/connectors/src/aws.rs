@@ -164,7 +164,7 @@ pub fn own_settings(region: &str) -> AmazonS3Builder {
     let variables = std::env::vars_os().filter_map(|(name, value)| {
         let (name, value) = (name.into_string().ok()?, value.into_string().ok()?);
         let is_set = name.starts_with("AWS_") && !value.is_empty();
-        Some((name.to_ascii_lowercase().parse().ok()?, value)).filter(|_| is_set)
+        is_set.then_some((name.to_ascii_lowercase().parse().ok()?, value))
     });
     let builder = AmazonS3Builder::new().with_client_options(egress::store_options());
     let builder = variables.fold(builder, |builder, (key, value)| builder.with_config(key, value));

@@ -79,7 +79,7 @@ fn the_depth_of_nesting_is_limited() {
 
 #[test]
 fn the_first_special_byte_of_a_word_is_found() {
-    for special in (0..0x20).chain([b'"', b'\\']) {
+    for special in (0..0x20).chain(*b"\"\\") {
         for place in 0..8 {
             for other in [b' ', b'!', b'#', b'a', 0x7f, 0x80, 0xa2, 0xdc, 0xff] {
                 let mut word = [other; 8];

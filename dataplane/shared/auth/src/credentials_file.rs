@@ -178,7 +178,7 @@ impl<'a> Profile<'a> {
             let known =
                 "aws_access_key_id, aws_secret_access_key, aws_session_token and aws_account_id";
             let warning = format!("line {line}: setting ignored: Leat reads only {known}");
-            return Ok(Some(warning).filter(|_| !FOR_CLIENTS.contains(&name)));
+            return Ok((!FOR_CLIENTS.contains(&name)).then_some(warning));
         };
         if self.settings.insert(name, (line, value)).is_some_and(|(_, above)| above != value) {
             return Err(CredentialsFileError::Repeated { line, name });

@@ -129,7 +129,7 @@ impl Csv {
         });
         let start = self.text.len();
         ensure!(start + line.len() <= LINE_BYTES_MAX, "a quote is not closed within 10 MiB");
-        self.text.extend(line.bytes().chain([b'\n']));
+        self.text.extend(line.bytes().chain(*b"\n"));
         if self.values.is_empty() {
             self.values.push(Vec::new());
         }

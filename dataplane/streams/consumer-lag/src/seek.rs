@@ -194,7 +194,7 @@ async fn next_records(
             if waits {
                 Some(Offset::FIRST)
             } else {
-                Some(offset).filter(|_| !ends_before(&shard, offset))
+                (!ends_before(&shard, offset)).then_some(offset)
             },
         );
     }

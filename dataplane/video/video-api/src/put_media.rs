@@ -66,7 +66,7 @@ impl VideoService {
             ApiError::new(ErrorCode::ClientLimitExceededException, message)
         })?;
         let recording = self.options.store.record(stream, base_ms).await.map_err(not_ready)?;
-        Ok(PutMedia { recording, acks: Some(acks).filter(|_| wants_acks), _permit: permit })
+        Ok(PutMedia { recording, acks: wants_acks.then_some(acks), _permit: permit })
     }
 
     /// Checks the permission for a PutMedia request, and returns its stream.

@@ -38,7 +38,7 @@ pub(crate) fn placed_pod(
     for constraint in &mut spread {
         constraint.label_selector.get_or_insert_with(|| selector.clone());
     }
-    let user = Some(user).filter(|_| !settings.cluster_assigns_user_ids);
+    let user = (!settings.cluster_assigns_user_ids).then_some(user);
     PodSpec {
         image_pull_secrets: secrets,
         priority_class_name: own

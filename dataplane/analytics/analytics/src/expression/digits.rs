@@ -21,7 +21,7 @@ pub(crate) fn number(value: Scalar, scale: u8, to: &Type) -> Result<Scalar, Faul
             let scaled = (number * 10_f64.powi(i32::from(to_scale))).round();
             // The cast saturates, and the result then does not fit.
             #[expect(clippy::cast_possible_truncation, reason = "checked below")]
-            Some(scaled as i128).filter(|_| scaled.is_finite())
+            scaled.is_finite().then_some(scaled as i128)
         }
         Scalar::Long(number) if is_real => {
             #[expect(clippy::cast_precision_loss, reason = "this is what DOUBLE means")]

@@ -82,9 +82,9 @@ impl Entries<DeliveryStream> for MemoryCatalog {
 
     fn replace(&self, stream: DeliveryStream) -> Change<'_, Arc<DeliveryStream>> {
         Box::pin(async move {
-            let overtaken =
-                self.conflicts
-                    .fetch_update(Ordering::Relaxed, Ordering::Relaxed, |n| n.checked_sub(1));
+            let overtaken = self
+                .conflicts
+                .try_update(Ordering::Relaxed, Ordering::Relaxed, |n| n.checked_sub(1));
             if overtaken.is_ok() {
                 let current = self.get(&stream.name).unwrap();
                 self.store((*current).clone());

@@ -56,7 +56,7 @@ impl Connect for MemoryConnector {
         Box::pin(async move {
             let left = |left: usize| left.checked_sub(1);
             let refusals = &self.0.refusals;
-            if refusals.fetch_update(Ordering::Relaxed, Ordering::Relaxed, left).is_ok() {
+            if refusals.try_update(Ordering::Relaxed, Ordering::Relaxed, left).is_ok() {
                 return Err(io::ErrorKind::ConnectionRefused.into());
             }
             // The buffer is small, so that large calls and replies wait until the other side reads.

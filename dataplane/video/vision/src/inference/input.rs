@@ -147,7 +147,7 @@ impl Input {
         };
         let mut pixels = vec![GREY; self.width * self.height * CHANNELS];
         for (row, line) in rgb.pixels.chunks_exact(width * CHANNELS).enumerate() {
-            for (column, colours) in line.chunks_exact(CHANNELS).enumerate() {
+            for (column, colours) in line.as_chunks::<CHANNELS>().0.iter().enumerate() {
                 let at = ((top + row) * self.width + left + column) * step;
                 for (channel, colour) in colours.iter().enumerate() {
                     pixels[at + self.position(channel) * plane] = *colour;

@@ -82,7 +82,7 @@ impl Charset {
     }
 
     fn encode(self, text: &str) -> Vec<u8> {
-        let mark = Some(0xfeff).filter(|_| self == Charset::Utf16 && !text.is_empty());
+        let mark = (self == Charset::Utf16 && !text.is_empty()).then_some(0xfeff);
         let units = mark.into_iter().chain(text.encode_utf16());
         match self {
             Charset::Limited(last) => {

@@ -106,7 +106,7 @@ impl Catalog {
             self.needs_event_time.set(true);
             let (first, kinds) = widths[number];
             let time = shifted(&times[number], first, kinds.len());
-            let late = Some(late[number].clone()).filter(|_| is_window);
+            let late = is_window.then(|| late[number].clone());
             number += 1;
             Plan::InOrder { input: Box::new(input), time, late, keeps_peers: false }
         });

@@ -78,7 +78,7 @@ pub(super) fn table<'a>(
     json["schema-id"] = json!(0);
     let schema = Schema::parse(json)?;
     let spec = PartitionSpec::identities(&schema, partition_by).ok_or(InferError::Partition)?;
-    Ok((schema.json, Some(spec).filter(|_| !partition_by.is_empty())))
+    Ok((schema.json, (!partition_by.is_empty()).then_some(spec)))
 }
 
 impl Members {
