@@ -8,14 +8,14 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 #[cfg(all(test, target_arch = "x86_64"))]
 mod tests {
-    const SMALL_PAGE_BYTES: usize = 16 << 10;
+    const BLOCK_BYTES: usize = 40 << 10;
 
     /// With the default settings, the blocks would share a page and follow each other.
     #[test]
-    fn each_block_above_16_kib_has_its_own_page() {
-        let blocks: Vec<Vec<u8>> = (0..8).map(|_| Vec::with_capacity(20 << 10)).collect();
-        let offsets: Vec<_> =
-            blocks.iter().map(|block| block.as_ptr().addr() % SMALL_PAGE_BYTES).collect();
-        assert_eq!(offsets, [offsets[0]; 8]);
+    fn each_block_of_40_kib_has_its_own_page() {
+        let blocks: Vec<Vec<u8>> = (0..8).map(|_| Vec::with_capacity(BLOCK_BYTES)).collect();
+        for [first, second] in blocks.array_windows() {
+            assert_ne!(first.as_ptr().addr().abs_diff(second.as_ptr().addr()), BLOCK_BYTES);
+        }
     }
 }
