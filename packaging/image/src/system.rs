@@ -37,7 +37,10 @@ pub fn with_libraries(program: &Path, path: &str) -> anyhow::Result<Vec<Entry>> 
 /// The libraries of `program`, with the paths at which the loader looks for them. Empty for a
 /// static program.
 fn libraries(program: &Path) -> anyhow::Result<BTreeSet<PathBuf>> {
-    let output = Command::new("ldd").arg(program).output().context("run ldd (package libc-bin)")?;
+    // The loader's cache can prefer the libraries of another compiler. An image has no such cache.
+    let mut ldd = Command::new("ldd");
+    ldd.env("LD_LIBRARY_PATH", format!("/lib/{}-linux-gnu", std::env::consts::ARCH));
+    let output = ldd.arg(program).output().context("run ldd (package libc-bin)")?;
     let text = String::from_utf8_lossy(&output.stdout);
     let errors = String::from_utf8_lossy(&output.stderr);
     if errors.contains("not a dynamic executable") || text.contains("statically linked") {
@@ -110,5 +113,6 @@ mod tests {
         let entries = with_libraries(&program, "/bin/test").unwrap();
         let has = |part: &str| entries.iter().any(|entry| entry.path().contains(part));
         assert!(has("libc.so.6") && has("/ld-linux") && has("libresolv.so.2"));
+        assert!(has("-linux-gnu/libgcc_s.so.1"));
     }
 }
