@@ -2,7 +2,7 @@
 # docker build --build-arg LEAT_COMMIT=$(git rev-parse HEAD) -t REGISTRY/leat:TAG .
 
 # The libraries for applications on Apache Flink.
-FROM maven:3-eclipse-temurin-17 AS flink
+FROM maven:3-eclipse-temurin-25 AS flink
 WORKDIR /src
 COPY operator/flink .
 RUN mvn --quiet --batch-mode package

@@ -28,10 +28,13 @@ if [ ! -e "$target/pyflink" ]; then
     mv "$target/pyflink.new" "$target/pyflink"
 fi
 if [ ! -e "$target/java" ]; then
+    # Flink 1.20 supports no later Java.
+    e2e/packages.sh openjdk-17-jdk-headless
     modules=java.se,jdk.crypto.ec,jdk.httpserver,jdk.jfr,jdk.management,jdk.naming.dns,jdk.security.auth,jdk.security.jgss,jdk.unsupported,jdk.zipfs
     # Tests start Flink a dozen times, each for a minute. Without the optimising compiler, without checks of bytecode and
     # with an archive of classes, a start takes less processor time.
-    jlink --add-modules "$modules" --no-header-files --no-man-pages --output "$target/java" \
+    "/usr/lib/jvm/java-17-openjdk-$(dpkg --print-architecture)/bin/jlink" \
+        --add-modules "$modules" --no-header-files --no-man-pages --output "$target/java" \
         --add-options="-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:-PrintWarnings"
     "$target/java/bin/java" -Xshare:dump >/dev/null
 fi

@@ -537,7 +537,10 @@ pub fn iceberg_reader() -> anyhow::Result<String> {
 }
 
 /// The home directory of the default Java installation.
-fn java_home() -> anyhow::Result<PathBuf> {
+///
+/// # Errors
+/// `java` is not in PATH.
+pub fn java_home() -> anyhow::Result<PathBuf> {
     let java = Command::new("sh").args(["-c", "readlink -f \"$(command -v java)\""]).output()?;
     let java = PathBuf::from(String::from_utf8(java.stdout)?.trim());
     let home = java.ancestors().nth(2).context("java is not installed")?;

@@ -54,11 +54,12 @@ async fn pods_with_boto3_and_java_write_with_only_a_projected_token() {
     manual::run(&fixture.namespace, "", &[&page]);
     let e2e = env!("CARGO_MANIFEST_DIR");
     let python = format!("{e2e}/.venv/bin/python");
+    let java = e2e::destinations::java_home().unwrap().join("bin/java");
     let put = "import boto3; boto3.client('kinesis').put_record(StreamName='clicks', PartitionKey='k', Data='boto3')";
     let classes = "clients/sdk/web-identity/target/classes:clients/sdk/web-identity/target/lib/*";
     for (name, command) in [
         ("boto3", &[&python, "-c", put][..]),
-        ("java", &["/usr/bin/java", "-cp", classes, "PutOne"]),
+        ("java", &[java.to_str().unwrap(), "-cp", classes, "PutOne"]),
     ] {
         fixture.namespace.apply(&pod(&page, name, command, e2e).to_string()).unwrap();
         let end = wait("the end of the pod", READY_MAX, || {

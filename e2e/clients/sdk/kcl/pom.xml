@@ -14,7 +14,7 @@
     <dependency>
       <groupId>software.amazon.kinesis</groupId>
       <artifactId>amazon-kinesis-client</artifactId>
-      <version>3.5.1</version>
+      <version>3.5.4</version>
     </dependency>
     <dependency>
       <groupId>software.amazon.kinesis</groupId>

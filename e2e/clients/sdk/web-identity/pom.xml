@@ -14,12 +14,12 @@
     <dependency>
       <groupId>software.amazon.awssdk</groupId>
       <artifactId>kinesis</artifactId>
-      <version>2.52.0</version>
+      <version>2.61.10</version>
     </dependency>
     <dependency>
       <groupId>software.amazon.awssdk</groupId>
       <artifactId>sts</artifactId>
-      <version>2.52.0</version>
+      <version>2.61.10</version>
     </dependency>
   </dependencies>
 </project>
