@@ -22,7 +22,7 @@ search() {
     rm -r "$download"
 }
 search org.elasticsearch.distribution.integ-test-zip elasticsearch 8.19.21
-search org.opensearch.distribution.integ-test-zip opensearch 2.19.4
+search org.opensearch.distribution.integ-test-zip opensearch 3.6.0
 
 # Apache Iceberg's own REST catalog, an archive with all its dependencies.
 iceberg=iceberg-open-api-1.10.0.jar

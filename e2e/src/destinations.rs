@@ -326,9 +326,8 @@ service:
         let port = free_port()?;
         // The `fakesnow` program itself does not store data.
         let script = "import sys, uvicorn, fakesnow.server as server\n\
-            from fakesnow.instance import FakeSnow\n\
-            server.shared_fs = FakeSnow(db_path=sys.argv[1])\n\
-            uvicorn.run(server.app, host='127.0.0.1', port=int(sys.argv[2]), log_level='warning')\n";
+            app = server.create_app(db_path=sys.argv[1])\n\
+            uvicorn.run(app, host='127.0.0.1', port=int(sys.argv[2]), log_level='warning')\n";
         let mut command = Command::new(python_bin("python"));
         command.args(["-c", script]).arg(directory).arg(port.to_string());
         Server::start(command, port, directory)

@@ -22,7 +22,8 @@ logs = tempfile.TemporaryDirectory()
 def java(classpath: str, *args: str, options: Sequence[str] = (), **more: Any) -> subprocess.Popen[str]:
     # The processes run for a minute, so the optimising compiler and checks of bytecode would take most of their time.
     command = ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-PrintWarnings", "-XX:+UnlockDiagnosticVMOptions",
-               "-XX:-BytecodeVerificationRemote", "-Xmx512m", *options, "-cp", classpath, *args]
+               "-XX:-BytecodeVerificationRemote", "-Xmx512m", "--sun-misc-unsafe-memory-access=allow",
+               *options, "-cp", classpath, *args]
     process = subprocess.Popen(command, text=True, **more)
     processes.append(process)
     return process

@@ -33,6 +33,8 @@ class Read {
             "client.region", "us-east-1");
         ObjectMapper json = new ObjectMapper();
         OutputStreamWriter utf8 = new OutputStreamWriter(System.out, StandardCharsets.UTF_8);
+        // Log4j prints a warning to standard output.
+        System.setOut(System.err);
         try (RESTCatalog catalog = new RESTCatalog(); PrintWriter out = new PrintWriter(new BufferedWriter(utf8))) {
             catalog.initialize("rest", properties);
             BufferedReader names = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));

@@ -33,7 +33,7 @@ fn functions_with_the_libraries_of_aws_transform_records_and_credentials_stay_wi
 fn a_domain_is_opensearch_and_glue_is_a_rest_catalog() {
     let site = Site::new();
     let search =
-        Server::search("opensearch", "2.19.4", &site.directory.path().join("search")).unwrap();
+        Server::search("opensearch", "3.6.0", &site.directory.path().join("search")).unwrap();
     let catalog = Server::iceberg(&site.directory.path().join("catalog"), &site.s3).unwrap();
     let (search_url, catalog_url) = (&*search.endpoint(), &*catalog.endpoint());
     let addresses = [

@@ -78,7 +78,7 @@ pub(crate) fn by_carrier(destination: &str) -> String {
 fn kills_neither_lose_nor_repeat_flights_to_opensearch() {
     let site = Site::new();
     let directory = site.directory.path().join("opensearch");
-    let server = Server::search("opensearch", "2.19.4", &directory).unwrap();
+    let server = Server::search("opensearch", "3.6.0", &directory).unwrap();
     let endpoint = server.endpoint();
     let spec = format!(
         "source: {{directPut: {{shardCount: 2}}}}

@@ -24,5 +24,5 @@ fn flights_arrive_in_elasticsearch_and_its_page_works_as_pasted() {
 
 #[test]
 fn flights_arrive_in_opensearch_and_its_page_works_as_pasted() {
-    deliver("opensearch", "2.19.4");
+    deliver("opensearch", "3.6.0");
 }

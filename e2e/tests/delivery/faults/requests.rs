@@ -40,7 +40,7 @@ fn faults_neither_lose_nor_repeat_flights_to_elasticsearch() {
 
 #[test]
 fn faults_neither_lose_nor_repeat_flights_to_opensearch() {
-    to_search_engine("opensearch", "2.19.4", 4);
+    to_search_engine("opensearch", "3.6.0", 4);
 }
 
 #[test]
