@@ -86,11 +86,15 @@ fn a_stream_holds_20_times_its_disk_while_leat_and_the_server_are_killed() {
 /// Writes more than stays on disk, reads it back, and deletes the stream.
 fn keep_and_delete(site: &Site, bucket: &str) {
     let (leat, file) = (site.leat(&stream(bucket, 1)), acknowledged(site));
-    site.python(&leat, SCRIPT, &["put", "clicks", &file, "24"]);
+    // The newest segment of each shard, with up to 4 MiB, can wait for the upload interval.
+    site.python(&leat, SCRIPT, &["put", "clicks", &file, "30"]);
     let is_small = || (1..8 << 20).contains(&metric(&leat, "leat_shard_record_bytes"));
     let is_uploaded = || 21 << 20 < metric(&leat, "leat_tier_uploaded_bytes_total");
     let is_trimmed = || Ok((is_uploaded() && is_small()).then_some(()));
-    wait("the records to leave the disk", WAIT_MAX, is_trimmed).unwrap();
+    wait("the records to leave the disk", WAIT_MAX, is_trimmed).unwrap_or_else(|error| {
+        let sizes = ["leat_shard_record_bytes", "leat_tier_uploaded_bytes_total"];
+        panic!("{error}: {sizes:?} are {:?}\n{}", sizes.map(|name| metric(&leat, name)), leat.log())
+    });
     site.python(&leat, SCRIPT, &["check", "clicks", &file]);
     assert!(16 << 20 < metric(&leat, "leat_tier_downloaded_bytes_total"));
     run(&leat, &["delete", "stream", "clicks", "--yes"]);
