@@ -20,6 +20,9 @@ if [ ! -e "$target/home/opt/flink-python-$flink.jar" ]; then
     rm -rf "$target"/apache*.tar.gz "$target/home" "$target/image.tar"
     mv "$target/unpacked" "$target/home"
 fi
+if [ ! -e "$target/avro" ]; then
+    mvn -q -B dependency:copy -Dartifact=org.apache.flink:flink-sql-avro:1.20.0 -DoutputDirectory="$target/avro"
+fi
 if [ ! -e "$target/pyflink" ]; then
     # Without Apache Beam and pandas, which only functions in Python need.
     e2e/.venv/bin/uv pip install --quiet --python e2e/.venv --python-version 3.11 --no-deps --target "$target/pyflink.new" \

@@ -542,6 +542,14 @@ spec:
                     description: Documents in Elasticsearch.
                     nullable: true
                     properties:
+                      changelog:
+                        description: |-
+                          The format of change events. DebeziumJson: the JSON of Debezium, which is debezium-json in Flink
+                          SQL.
+                        enum:
+                        - DebeziumJson
+                        nullable: true
+                        type: string
                       credentials:
                         description: The credentials. No authentication when not set.
                         nullable: true
@@ -756,6 +764,14 @@ spec:
                         minLength: 1
                         nullable: true
                         type: string
+                      uniqueKeys:
+                        description: 'With changelog: the members of a row whose values are the id of its document.'
+                        items:
+                          type: string
+                        maxItems: 100
+                        minItems: 1
+                        nullable: true
+                        type: array
                     required:
                     - endpoint
                     - indexName
@@ -1409,6 +1425,14 @@ spec:
                         x-kubernetes-validations:
                         - message: 'set exactly one catalog: rest or glue'
                           rule: '[has(self.rest), has(self.glue)].exists_one(set, set)'
+                      changelog:
+                        description: |-
+                          The format of change events. DebeziumJson: the JSON of Debezium, which is debezium-json in Flink
+                          SQL.
+                        enum:
+                        - DebeziumJson
+                        nullable: true
+                        type: string
                       routing:
                         description: How the table and the operation of a record are determined.
                         nullable: true
@@ -1719,6 +1743,14 @@ spec:
                     description: Documents in OpenSearch.
                     nullable: true
                     properties:
+                      changelog:
+                        description: |-
+                          The format of change events. DebeziumJson: the JSON of Debezium, which is debezium-json in Flink
+                          SQL.
+                        enum:
+                        - DebeziumJson
+                        nullable: true
+                        type: string
                       credentials:
                         description: The credentials. No authentication when not set.
                         nullable: true
@@ -1933,6 +1965,14 @@ spec:
                         minLength: 1
                         nullable: true
                         type: string
+                      uniqueKeys:
+                        description: 'With changelog: the members of a row whose values are the id of its document.'
+                        items:
+                          type: string
+                        maxItems: 100
+                        minItems: 1
+                        nullable: true
+                        type: array
                     required:
                     - endpoint
                     - indexName

@@ -97,7 +97,7 @@ def time_text(time: datetime) -> str:
 
 
 def flink_rows(tables: str, queries: list[tuple[str, str]], directory: Path) -> list[list[list[str]]]:
-    """Runs queries, each with its columns, as one job. Returns the values of their rows as Flink prints them."""
+    """Runs queries, each with its columns, as one job. Returns the values of their final rows as Flink prints them."""
     sql = "".join(f"SET '{key}' = '{value}';\n" for key, value in FLINK_SETTINGS.items()) + tables
     for number, (columns, query) in enumerate(queries):
         sql += f"CREATE TABLE q{number} {columns} WITH ('connector' = 'print', 'print-identifier' = '{number}');\n"
@@ -108,8 +108,9 @@ def flink_rows(tables: str, queries: list[tuple[str, str]], directory: Path) -> 
                "dev.leat.flink.SqlProgram", f"{directory}/queries.sql"]
     output = subprocess.run(command, check=True, text=True, stdout=subprocess.PIPE).stdout
     results: list[list[list[str]]] = [[] for _ in queries]
-    for query, values in re.findall(r"^(\d+)> \+I\[(.*)\]$", output, re.MULTILINE):
-        results[int(query)].append(values.split(", "))
+    for query, sign, values in re.findall(r"^(\d+)> ([+-])[IUD]\[(.*)\]$", output, re.MULTILINE):
+        rows = results[int(query)]
+        (rows.append if sign == "+" else rows.remove)(values.split(", "))
     return results
 
 

@@ -1,4 +1,4 @@
-"""Compares the results of the Nexmark queries in Leat, in Apache Flink, and in DataFusion as a batch.
+"""Compares the results of the Nexmark queries in Leat, in Apache Flink, and for some in DataFusion as a batch.
 
     nexmark_differential.py LEAT    the program leat
 
@@ -36,13 +36,17 @@ def main(leat: str) -> None:
         directory = Path(name)
         nexmark.generate(directory, EVENTS, PER_SECOND, files=1)
         tables = "".join(nexmark.source_table(it, nexmark.file_options(directory / it)) for it in nexmark.COLUMNS)
-        of_flink = flink_rows(tables, [(f"({it.columns})", it.streaming) for it in nexmark.QUERIES.values()], directory)
+        queries = nexmark.QUERIES | {f"{name}-unlimited": query._replace(streaming=query.unlimited, has_batch=False)
+                                     for name, query in nexmark.QUERIES.items() if query.unlimited}
+        of_flink = flink_rows(tables, [(f"({it.columns})", it.streaming) for it in queries.values()], directory)
         batch, files = nexmark.batch_context(directory), []
-        for (name, query), printed in zip(nexmark.QUERIES.items(), of_flink):
+        for (name, query), printed in zip(queries.items(), of_flink):
             names, kinds = zip(*re.findall(r"(\w+) ([A-Z]+)", query.columns))
             rows = [tuple(map(typed, row, kinds)) for row in printed]
-            of_batch = [tuple(row.values()) for row in batch.sql(query.batch or query.streaming).to_pylist()]
-            assert rows and Counter(rows) == Counter(of_batch), (name, len(rows), len(of_batch), set(rows) ^ set(of_batch))
+            assert rows, name
+            if query.has_batch:
+                of_batch = [tuple(row.values()) for row in batch.sql(query.batch or query.streaming).to_pylist()]
+                assert Counter(rows) == Counter(of_batch), (name, len(rows), len(of_batch), set(rows) ^ set(of_batch))
             lines = [(it, line) for it in query.tables for line in (directory / it / "0.json").read_text().splitlines()]
             records = [{"at": json.loads(line)["ts"], "stream": table, "data": line} for table, line in lines]
             tables = "".join(nexmark.source_table(it, f"'connector' = 'kinesis', 'stream' = '{it}'") for it in query.tables)

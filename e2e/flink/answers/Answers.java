@@ -23,8 +23,7 @@ public final class Answers {
     private static final Map<String, String> SETTINGS = Map.of(
             "parallelism.default", "1",
             "rest.bind-address", "127.0.0.1",
-            "jobmanager.bind-host", "127.0.0.1",
-            "table.local-time-zone", "UTC");
+            "jobmanager.bind-host", "127.0.0.1");
 
     private Answers() {}
 
@@ -50,6 +49,7 @@ public final class Answers {
         Records.INPUTS.put(number, records);
         Records.RESULTS.put(number, new CopyOnWriteArrayList<>());
         String table = "CREATE TEMPORARY TABLE %s (%s) WITH ('connector' = 'records', 'query' = '" + number + "', %s)";
+        tables.getConfig().set("table.local-time-zone", query.get("zone").asText());
         tables.dropTemporaryTable("given");
         tables.dropTemporaryTable("found");
         tables.executeSql(table.formatted("given", query.get("columns").asText(), query.get("read").asText()));

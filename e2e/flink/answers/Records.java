@@ -1,5 +1,6 @@
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -59,7 +60,7 @@ public final class Records implements DynamicTableSourceFactory, DynamicTableSin
             @Override
             public ScanRuntimeProvider getScanRuntimeProvider(ScanContext context) {
                 var decoder = format.createRuntimeDecoder(context, table.getPhysicalRowDataType());
-                return SourceFunctionProvider.of(new Source(helper.getOptions().get(QUERY), decoder), true);
+                return SourceFunctionProvider.of(new Source(helper.getOptions().get(QUERY), decoder, isAvro(table)), true);
             }
 
             @Override
@@ -88,7 +89,7 @@ public final class Records implements DynamicTableSourceFactory, DynamicTableSin
             @Override
             public SinkRuntimeProvider getSinkRuntimeProvider(Context context) {
                 var encoder = format.createRuntimeEncoder(context, table.getPhysicalRowDataType());
-                return SinkFunctionProvider.of(new Sink(helper.getOptions().get(QUERY), encoder));
+                return SinkFunctionProvider.of(new Sink(helper.getOptions().get(QUERY), encoder, isAvro(table)));
             }
 
             @Override
@@ -108,7 +109,13 @@ public final class Records implements DynamicTableSourceFactory, DynamicTableSin
         };
     }
 
-    private record Source(int query, DeserializationSchema<RowData> decoder) implements SourceFunction<RowData> {
+    /** Records in Avro are given and returned as hexadecimal digits. */
+    private static boolean isAvro(Context table) {
+        return table.getCatalogTable().getOptions().get("format").equals("avro");
+    }
+
+    private record Source(int query, DeserializationSchema<RowData> decoder, boolean isHex)
+            implements SourceFunction<RowData> {
         @Override
         public void run(SourceContext<RowData> context) throws Exception {
             decoder.open(null);
@@ -116,7 +123,8 @@ public final class Records implements DynamicTableSourceFactory, DynamicTableSin
             for (String record : INPUTS.get(query)) {
                 results.add(new ArrayList<>());
                 try {
-                    RowData row = decoder.deserialize(record.getBytes(StandardCharsets.UTF_8));
+                    RowData row = decoder.deserialize(
+                            isHex ? HexFormat.of().parseHex(record) : record.getBytes(StandardCharsets.UTF_8));
                     if (row != null) {
                         context.collect(row);
                     }
@@ -131,12 +139,14 @@ public final class Records implements DynamicTableSourceFactory, DynamicTableSin
         public void cancel() {}
     }
 
-    private record Sink(int query, SerializationSchema<RowData> encoder) implements SinkFunction<RowData> {
+    private record Sink(int query, SerializationSchema<RowData> encoder, boolean isHex) implements SinkFunction<RowData> {
         @Override
         public void invoke(RowData row, SinkFunction.Context context) throws Exception {
             encoder.open(null);
             List<List<String>> results = RESULTS.get(query);
-            results.get(results.size() - 1).add(new String(encoder.serialize(row), StandardCharsets.UTF_8));
+            byte[] bytes = encoder.serialize(row);
+            String text = isHex ? HexFormat.of().formatHex(bytes) : new String(bytes, StandardCharsets.UTF_8);
+            results.get(results.size() - 1).add(text);
         }
     }
 }

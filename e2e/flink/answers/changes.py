@@ -138,6 +138,30 @@ SELECT id FROM sales WHERE item IN (1, 2) AND price BETWEEN 10 AND 50 OR NOT id 
 """
 
 
+RANKS = """
+SELECT id, RANK() OVER w AS r, DENSE_RANK() OVER w AS d FROM given WINDOW w AS (ORDER BY ts);
+SELECT id, RANK() OVER (PARTITION BY shop ORDER BY ts) AS r FROM given WHERE id % 6 = 0;
+SELECT id, DENSE_RANK() OVER (PARTITION BY kind ORDER BY ts) AS d FROM given WHERE id % 6 = 1;
+SELECT id, COUNT(DISTINCT shop) OVER (ORDER BY ts) AS n FROM given;
+SELECT id, COUNT(DISTINCT item) OVER (PARTITION BY kind ORDER BY ts
+  RANGE BETWEEN INTERVAL '30' SECOND PRECEDING AND CURRENT ROW) AS n FROM given;
+SELECT id, COUNT(DISTINCT shop) OVER w AS n, COUNT(DISTINCT price) OVER w AS m, COUNT(*) OVER w AS c FROM given
+  WINDOW w AS (ORDER BY ts ROWS BETWEEN 4 PRECEDING AND CURRENT ROW);
+"""
+
+JSON_GROUPS = """
+SELECT shop, JSON_ARRAYAGG(item) AS items FROM given GROUP BY shop;
+SELECT kind, JSON_ARRAYAGG(shop NULL ON NULL) AS shops FROM given GROUP BY kind;
+SELECT item, JSON_ARRAYAGG(price ABSENT ON NULL) AS prices FROM given GROUP BY item;
+SELECT id, JSON_ARRAYAGG(item) AS items FROM given GROUP BY id;
+SELECT shop, JSON_ARRAYAGG(JSON_OBJECT('id' VALUE id, 'at' VALUE CAST(ts AS STRING))) AS sales FROM given GROUP BY shop;
+SELECT shop, JSON_OBJECTAGG(KEY CAST(id AS STRING) VALUE item) AS items FROM given GROUP BY shop;
+SELECT item, JSON_OBJECTAGG(KEY kind || CAST(id AS STRING) VALUE shop ABSENT ON NULL) AS shops FROM given GROUP BY item;
+SELECT window_end, JSON_ARRAYAGG(id) AS ids, COUNT(*) AS n
+  FROM TABLE(TUMBLE(TABLE given, DESCRIPTOR(ts), INTERVAL '2' MINUTE)) GROUP BY window_start, window_end;
+"""
+
+
 def record(number: int, chance: random.Random) -> str:
     """Times are a little out of order, and some are equal."""
     second = 10 * (number // 2 + chance.randrange(3))
@@ -165,3 +189,4 @@ def changes() -> Iterator[Group]:
     views = statements(SIDES + WINDOWED)[0]
     subqueries = [f"{views} {query}" for query in statements(SUBQUERIES)]
     yield Group(COLUMNS, records, statements(SETS) + subqueries, write=CHANGES)
+    yield Group(COLUMNS, records, statements(RANKS + JSON_GROUPS), write=CHANGES)

@@ -6,6 +6,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 
 JSON, CSV = "'format' = 'json'", "'format' = 'csv'"
+# Its records are hexadecimal digits here.
+AVRO = "'format' = 'avro'"
 # Only the final table of the results is compared.
 CHANGES = "'format' = 'debezium-json'"
 Value = str | float | bool | None
@@ -22,6 +24,7 @@ class Group:
     write: str = JSON
     # The columns of the results. By default they have the types that Flink derives.
     result: str = ""
+    zone: str = "UTC"
 
 
 def items(text: str) -> list[str]:

@@ -5,10 +5,12 @@ import json
 import random
 from collections.abc import Iterable, Iterator
 
+from e2e.flink.answers.avro import avro_format
 from e2e.flink.answers.changes import changes
 from e2e.flink.answers.group import CSV, JSON, Group, Value, each, group, items, product
 from e2e.flink.answers.library import calendar, encodings, json_functions, searches, trigonometry
 from e2e.flink.answers.nested import nested
+from e2e.flink.answers.zones import zones
 
 
 def texts() -> Iterator[Group]:
@@ -367,4 +369,6 @@ def groups() -> Iterator[Group]:
     for part in [texts, numbers, times, aggregates, read_formats, written_formats, earlier_rows]:
         yield from part()
     for part in [trigonometry, encodings, searches, calendar, json_functions, changes, nested, raw_format]:
+        yield from part()
+    for part in [zones, avro_format]:
         yield from part()

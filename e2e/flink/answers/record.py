@@ -27,6 +27,7 @@ RECORDED = ROOT / "dataplane/analytics/analytics/cases/flink/answers.jsonl"
 
 def ask_flink(queries: list[dict[str, Any]]) -> dict[str, Any]:
     libraries = f"{ROOT}/target/flink/home/lib/*:{ROOT}/operator/flink/target/leat-flink-connectors.jar"
+    libraries += f":{ROOT}/target/flink/avro/*"
     with tempfile.TemporaryDirectory() as directory:
         given, found = Path(directory, "queries.json"), Path(directory, "answers.json")
         given.write_text(json.dumps(queries))
@@ -65,7 +66,8 @@ def lines(all_groups: list[Group]) -> Iterator[dict[str, Any]]:
     yield {"options": found["options"]}
     answers = iter(found["answers"])
     for group in all_groups:
-        yield {"columns": group.columns, "read": group.read, "write": group.write, "records": group.records}
+        zone = {} if group.zone == "UTC" else {"zone": group.zone}
+        yield {"columns": group.columns, "read": group.read, "write": group.write, **zone, "records": group.records}
         for select, answer in zip(group.queries, answers, strict=False):
             if "refusal" in answer:
                 print(f"Flink refuses {select}: {answer['refusal'].splitlines()[0][:200]}", file=sys.stderr)

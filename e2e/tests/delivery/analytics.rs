@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use e2e::Leat;
 use e2e::cluster::wait;
-use e2e::destinations::{ACCESS_KEY, SECRET_KEY, Server};
+use e2e::destinations::{ACCESS_KEY, SECRET_KEY, Server, iceberg_reader};
 
 use crate::s3::columns;
 use crate::{CREDENTIALS, Site, flights};
@@ -109,6 +109,62 @@ fn the_examples_deliver_to_a_stream_to_s3_and_to_elasticsearch() {
         site.python(&leat, "analytics/sql_examples.py", &["check", &search, copies]);
         leat.stop().unwrap();
     }
+}
+
+#[test]
+fn results_that_change_update_rows_in_iceberg_and_in_opensearch() {
+    let site = Site::new();
+    let catalog = Server::iceberg(&site.directory.path().join("iceberg"), &site.s3).unwrap();
+    let search =
+        Server::search("opensearch", "3.6.0", &site.directory.path().join("search")).unwrap();
+    let (script, catalog_url, search_url) =
+        ("delivery/leader_board.py", catalog.endpoint(), search.endpoint());
+    assert!(site.script("", script, &["create", &catalog_url]).status().unwrap().success());
+    let common = format!(
+        "buffering: {{intervalSeconds: 1}}\n  backup: {{s3: {{bucket: lake, endpoint: S3, {CREDENTIALS}}}}}"
+    );
+    let table = "tables: [{database: shop, table: totals, uniqueKeys: [shop]}]";
+    let iceberg = crate::iceberg::spec(&catalog, table, "changelog: DebeziumJson");
+    let leat = site.leat(&format!(
+        "{{apiVersion: leat.dev/v1alpha1, kind: Stream, metadata: {{name: sales}}, spec: {{shardCount: 2}}}}
+---
+apiVersion: leat.dev/v1alpha1
+kind: DeliveryStream
+metadata: {{name: totals}}
+spec:
+  {common}
+  {iceberg}
+---
+apiVersion: leat.dev/v1alpha1
+kind: DeliveryStream
+metadata: {{name: top}}
+spec:
+  {common}
+  source: {{directPut: {{shardCount: 3}}}}
+  destination:
+    opensearch: {{endpoint: '{search_url}', indexName: top, indexRotation: NoRotation, changelog: DebeziumJson, uniqueKeys: [shop, price]}}
+---
+apiVersion: leat.dev/v1alpha1
+kind: AnalyticsApp
+metadata: {{name: boards}}
+spec:
+  runtime: SQL
+  sql:
+    dialect: Flink
+    code: |
+      CREATE TABLE sales (shop STRING, price INT, sold TIMESTAMP(3))
+        WITH ('connector' = 'kinesis', 'stream' = 'sales', 'format' = 'csv', 'scan.stream.initpos' = 'TRIM_HORIZON');
+      CREATE TABLE totals (shop STRING, sales BIGINT, total DECIMAL(12, 2), latest TIMESTAMP(3))
+        WITH ('connector' = 'firehose', 'delivery-stream' = 'totals', 'format' = 'debezium-json');
+      CREATE TABLE best (shop STRING, price INT) WITH ('connector' = 'firehose', 'delivery-stream' = 'top', 'format' = 'debezium-json');
+      INSERT INTO totals SELECT shop, COUNT(*), SUM(price), MAX(sold) FROM sales GROUP BY shop HAVING COUNT(*) % 2 = 0;
+      INSERT INTO best SELECT shop, price FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY shop ORDER BY price DESC) AS n FROM sales) WHERE n <= 3;
+"
+    ));
+    let mut check = site.script(&leat.endpoint(), script, &["check", &catalog_url, &search_url]);
+    let status = check.env("ICEBERG_READER", iceberg_reader().unwrap()).status().unwrap();
+    assert!(status.success(), "{status}\n{}", leat.log());
+    leat.stop().unwrap();
 }
 
 mod smoke {

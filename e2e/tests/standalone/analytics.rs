@@ -402,6 +402,20 @@ async fn a_query_over_a_live_stream_prints_rows() {
     running.wait().unwrap();
     assert_eq!(lines, [r#"{"PAGE":"/","NEXT":8}"#; 2]);
 
+    let mut query = Command::new(program());
+    query.args(["sql", "query", "--from-oldest", "--format", "csv", "--endpoint", &endpoint]);
+    query.arg("SELECT page, COUNT(*) AS n FROM clicks GROUP BY page ORDER BY n");
+    let mut running = query.stdout(Stdio::piped()).spawn().unwrap();
+    let mut lines = BufReader::new(running.stdout.take().unwrap()).lines().map(Result::unwrap);
+    let mut table = || Vec::from_iter(lines.by_ref().take_while(|line| !line.is_empty())).join(" ");
+    let first = std::iter::repeat_with(&mut table).find(|it| it.is_empty() || it.ends_with("/,2"));
+    let put = client.put_record().stream_name("clicks").partition_key("k");
+    put.data(Blob::new(r#"{"page": "/"}"#)).send().await.unwrap();
+    let tables = [first.unwrap(), table()];
+    running.kill().unwrap();
+    running.wait().unwrap();
+    assert_eq!(tables, ["PAGE,N /prices,1 /,2", "PAGE,N /prices,1 /,3"]);
+
     client.create_stream().stream_name("my-clicks").shard_count(1).send().await.unwrap();
     let put = client.put_record().stream_name("my-clicks").partition_key("k");
     put.data(Blob::new(r#"{"a": 1}"#)).send().await.unwrap();

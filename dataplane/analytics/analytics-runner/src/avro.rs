@@ -1,10 +1,9 @@
 //! Converts records in Avro's binary encoding to JSON, from which the paths of columns take their values.
-//!
-//! The library parses the schema. Its decoder would take as much memory as the lengths in a record ask for.
 
 use std::collections::HashMap;
 use std::fmt::Write;
 
+use analytics::{AvroCursor, Decoded};
 use apache_avro::Schema;
 use apache_avro::schema::{InnerDecimalSchema, Name, ResolvedSchema, UuidSchema};
 use serde_json::Value;
@@ -27,12 +26,10 @@ pub(crate) struct AvroSchema {
 
 struct Decoder<'a> {
     schema: &'a AvroSchema,
-    rest: &'a [u8],
+    cursor: AvroCursor<'a>,
     json: String,
     json_bytes_max: usize,
 }
-
-type Decoded<T = ()> = Result<T, &'static str>;
 
 impl AvroSchema {
     /// The error is a message for people.
@@ -54,9 +51,10 @@ impl AvroSchema {
         let rest = record.strip_prefix(&self.header[..]).unwrap_or(record);
         let json_bytes_max =
             JSON_BYTES_MAX.min(self.text_bytes + JSON_BYTES_PER_BYTE_MAX * rest.len());
-        let mut decoder = Decoder { schema: self, rest, json: String::new(), json_bytes_max };
+        let mut decoder =
+            Decoder { schema: self, cursor: AvroCursor(rest), json: String::new(), json_bytes_max };
         let decoded = decoder.value(&self.root, 0);
-        let decoded = decoded.and(if decoder.rest.is_empty() {
+        let decoded = decoded.and(if decoder.cursor.0.is_empty() {
             Ok(())
         } else {
             Err("bytes follow the value")
@@ -71,49 +69,17 @@ impl AvroSchema {
             }
             _ => "",
         };
-        let at = record.len() - decoder.rest.len();
+        let at = record.len() - decoder.cursor.0.len();
         decoded.map(|()| decoder.json).map_err(|why| {
             format!("the record does not fit the Avro schema at byte {at}: {why}{hint}")
         })
     }
 }
 
-impl<'a> Decoder<'a> {
-    fn take(&mut self, count: usize) -> Decoded<&'a [u8]> {
-        self.rest.split_off(..count).ok_or("it ends too early")
-    }
-
-    fn array<const N: usize>(&mut self) -> Decoded<[u8; N]> {
-        self.take(N).map(|bytes| bytes.try_into().expect("it has this length"))
-    }
-
-    fn long(&mut self) -> Decoded<i64> {
-        let mut zigzag = 0;
-        for shift in (0..64).step_by(7) {
-            let [byte] = self.array()?;
-            zigzag |= u64::from(byte & 0x7F) << shift;
-            if byte < 0x80 {
-                return Ok((zigzag >> 1).cast_signed() ^ -(zigzag & 1).cast_signed());
-            }
-        }
-        Err("a number is too long")
-    }
-
-    fn index(&mut self) -> Decoded<usize> {
-        usize::try_from(self.long()?).map_err(|_| "a length or an index is negative")
-    }
-
-    fn bytes(&mut self) -> Decoded<&'a [u8]> {
-        self.index().and_then(|length| self.take(length))
-    }
-
-    fn text(&mut self) -> Decoded<Value> {
-        Ok(str::from_utf8(self.bytes()?).map_err(|_| "a string is not UTF-8")?.into())
-    }
-
+impl Decoder<'_> {
     /// The text of a time in units of which a millisecond has `per_milli`.
     fn time(&mut self, per_milli: i64, format: &str) -> Decoded<Value> {
-        let millis = self.long()?.div_euclid(per_milli);
+        let millis = self.cursor.long()?.div_euclid(per_milli);
         time_text(millis, format)
     }
 
@@ -127,21 +93,24 @@ impl<'a> Decoder<'a> {
         }
         let value: Value = match schema {
             Schema::Null => Value::Null,
-            Schema::Boolean => (self.array()? != [0]).into(),
-            Schema::Int | Schema::Long => self.long()?.into(),
-            Schema::Float => f32::from_le_bytes(self.array()?).into(),
-            Schema::Double => f64::from_le_bytes(self.array()?).into(),
-            Schema::String | Schema::Uuid(UuidSchema::String) => self.text()?,
+            Schema::Boolean => (self.cursor.array()? != [0]).into(),
+            Schema::Int | Schema::Long => self.cursor.long()?.into(),
+            Schema::Float => f32::from_le_bytes(self.cursor.array()?).into(),
+            Schema::Double => f64::from_le_bytes(self.cursor.array()?).into(),
+            Schema::String | Schema::Uuid(UuidSchema::String) => self.cursor.text()?.into(),
             Schema::Bytes | Schema::BigDecimal | Schema::Uuid(UuidSchema::Bytes) => {
-                binary(self.bytes()?)
+                binary(self.cursor.bytes()?)
             }
             Schema::Fixed(fixed)
             | Schema::Duration(fixed)
-            | Schema::Uuid(UuidSchema::Fixed(fixed)) => binary(self.take(fixed.size)?),
-            Schema::Enum(it) => {
-                it.symbols.get(self.index()?).ok_or("an enum has no such symbol")?.as_str().into()
-            }
-            Schema::Date => time_text(self.long()?.saturating_mul(86_400_000), "%F")?,
+            | Schema::Uuid(UuidSchema::Fixed(fixed)) => binary(self.cursor.take(fixed.size)?),
+            Schema::Enum(it) => it
+                .symbols
+                .get(self.cursor.index()?)
+                .ok_or("an enum has no such symbol")?
+                .as_str()
+                .into(),
+            Schema::Date => time_text(self.cursor.long()?.saturating_mul(86_400_000), "%F")?,
             Schema::TimeMillis => self.time(1, TIME)?,
             Schema::TimeMicros => self.time(1_000, TIME)?,
             Schema::TimestampMillis | Schema::LocalTimestampMillis => self.time(1, TIMESTAMP)?,
@@ -153,20 +122,16 @@ impl<'a> Decoder<'a> {
             }
             Schema::Decimal(decimal) => {
                 let bytes = match &decimal.inner {
-                    InnerDecimalSchema::Bytes => self.bytes()?,
-                    InnerDecimalSchema::Fixed(fixed) => self.take(fixed.size)?,
+                    InnerDecimalSchema::Bytes => self.cursor.bytes()?,
+                    InnerDecimalSchema::Fixed(fixed) => self.cursor.take(fixed.size)?,
                 };
-                let sign = -i128::from(bytes.first().is_some_and(|byte| 0x80 <= *byte));
-                let digits = bytes.iter().try_fold(sign, |digits, byte| {
-                    Some(digits.checked_mul(256)? + i128::from(*byte))
-                });
-                let digits = digits.ok_or("a decimal has more than 38 digits")?;
+                let digits = AvroCursor::decimal(bytes)?;
                 let _ = write!(self.json, "{digits}e-{}", decimal.scale);
                 return Ok(());
             }
             Schema::Union(union) => {
                 let variant =
-                    union.variants().get(self.index()?).ok_or("a union has no such type")?;
+                    union.variants().get(self.cursor.index()?).ok_or("a union has no such type")?;
                 return self.value(variant, depth + 1);
             }
             Schema::Ref { name } => {
@@ -178,7 +143,7 @@ impl<'a> Decoder<'a> {
             }
             Schema::Map(map) => {
                 return self.items(['{', '}'], |it| {
-                    it.text().and_then(|name| it.member(&name, &map.types, depth))
+                    it.cursor.text().and_then(|name| it.member(&name.into(), &map.types, depth))
                 });
             }
             Schema::Record(record) => {
@@ -204,21 +169,14 @@ impl<'a> Decoder<'a> {
     fn items(&mut self, [open, close]: [char; 2], item: impl Fn(&mut Self) -> Decoded) -> Decoded {
         self.json.push(open);
         let start = self.json.len();
-        loop {
-            let count = self.long()?;
-            if count == 0 {
-                self.json.push(close);
-                return Ok(());
-            }
-            // The size of the block follows a negative count.
-            if count < 0 {
-                self.long()?;
-            }
-            for _ in 0..count.unsigned_abs() {
+        while let count @ 1.. = self.cursor.block()? {
+            for _ in 0..count {
                 self.json.extend((start < self.json.len()).then_some(','));
                 item(self)?;
             }
         }
+        self.json.push(close);
+        Ok(())
     }
 }
 

@@ -80,6 +80,14 @@ pub trait QueryOutput {
     fn add_rows(&mut self, result: &Relation, rows: &Rows);
 }
 
+/// The current results of a query whose groups have no window.
+pub struct ShownTable<'a> {
+    pub result: &'a Relation,
+    /// The first ones of `row_count` rows.
+    pub rows: Rows,
+    pub row_count: usize,
+}
+
 /// The parts of an aggregated record count one by one.
 #[derive(Clone, Debug, Default)]
 pub struct QueryCounts {
@@ -134,6 +142,18 @@ impl Query {
                 self.push(records, bound, position, out)
             }
         }
+    }
+
+    /// The table of a query that [updates one](PlannedQuery::is_updating). Its output receives no rows.
+    pub fn table(&mut self, rows_max: usize) -> Option<ShownTable<'_>> {
+        let Phase::Running(running) = &mut self.phase else { return None };
+        running.table(rows_max)
+    }
+
+    /// As [`table`](Self::table), if records have updated it since the last call of either.
+    pub fn changed_table(&mut self, rows_max: usize) -> Option<ShownTable<'_>> {
+        let has_changed = matches!(&self.phase, Phase::Running(running) if running.has_changed);
+        has_changed.then(|| self.table(rows_max))?
     }
 }
 

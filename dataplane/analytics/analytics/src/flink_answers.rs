@@ -36,6 +36,8 @@ struct Group {
     columns: String,
     read: String,
     write: String,
+    /// `table.local-time-zone`
+    zone: Option<String>,
     records: Vec<String>,
 }
 
@@ -43,12 +45,22 @@ fn lines() -> impl Iterator<Item = Line> {
     include_str!("../cases/flink/answers.jsonl").lines().map(|it| serde_json::from_str(it).unwrap())
 }
 
-fn answers_of_leat(planned: &FlinkApplication, records: &[String]) -> Vec<Answer> {
+/// Records in Avro are recorded as hexadecimal digits.
+const AVRO: &str = "'format' = 'avro'";
+
+fn answers_of_leat(planned: &FlinkApplication, group: &Group) -> Vec<Answer> {
     let FlinkApplication { application, sources, sinks } = planned;
     let relation = application.streams().find(|it| it.name == "found").unwrap();
     let mut engine = Engine::new(application, &[], StateStorage::in_memory()).unwrap();
     let answer = |record: Option<&String>| {
-        let given = record.map(|data| Record { data: data.as_bytes(), ..Record::default() });
+        let data = record.map(|text| match group.read.contains(AVRO) {
+            true => (0..text.len())
+                .step_by(2)
+                .map(|at| u8::from_str_radix(&text[at..at + 2], 16).unwrap())
+                .collect(),
+            false => text.clone().into_bytes(),
+        });
+        let given = data.as_ref().map(|data| Record { data, ..Record::default() });
         let (rows, refused) = sources[0].schema.read(given.as_slice());
         engine.push(0, rows);
         if record.is_none() {
@@ -60,7 +72,11 @@ fn answers_of_leat(planned: &FlinkApplication, records: &[String]) -> Vec<Answer
             for row in 0..rows.len() {
                 let (bytes, _) =
                     sinks[0].writer.records(relation, &rows.slice(row, 1), sinks[0].format);
-                let text = String::from_utf8(bytes).unwrap();
+                let text = if group.write.contains(AVRO) {
+                    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+                } else {
+                    String::from_utf8(bytes).unwrap()
+                };
                 let value = text.strip_prefix(r#"{"x":"#).and_then(|it| it.strip_suffix('}'));
                 texts.push(value.unwrap_or(&text).to_owned());
             }
@@ -68,7 +84,7 @@ fn answers_of_leat(planned: &FlinkApplication, records: &[String]) -> Vec<Answer
         texts.sort();
         (refused.is_empty() && progress.errors.is_empty()).then(|| texts.join("\n"))
     };
-    let answers = records.iter().map(Some).chain([None]).map(answer);
+    let answers = group.records.iter().map(Some).chain([None]).map(answer);
     match sinks[0].writer.is_changelog {
         true => vec![answers.collect::<Option<Vec<String>>>().map(|texts| final_table(&texts))],
         false => answers.collect(),
@@ -165,6 +181,13 @@ fn reason(
                 && has(record, &["[{", "[["]),
             "an array in place of a number",
         ),
+        (select.contains("RANK() OVER w"), "RANK of equal times"),
+        (
+            group.zone.is_some()
+                && has(select, &["z TO DAY", "z TO MONTH"])
+                && has(record, &["-03-31", "-10-27"]),
+            "FLOOR and CEIL across a change of clocks",
+        ),
         (select.contains("p.id AS replaced"), "temporal joins"),
         (found == "null" && want.contains("+1705471-09-27"), "TO_DATE without a match"),
         (record.contains("YYYY/") && select.contains("UNIX_TIMESTAMP"), "the year Y"),
@@ -207,13 +230,16 @@ fn results_have_the_bytes_of_flink() {
             }
             Line::Options { .. } => continue,
         };
-        let Group { columns, read, write, records } = &group;
+        let Group { columns, read, write, zone, records } = &group;
+        let zone = zone.as_deref().unwrap_or("UTC");
         let code = format!(
-            "CREATE TABLE given ({columns}) WITH ('connector' = 'kinesis', 'stream' = 'a', {read});\n\
+            "SET 'table.local-time-zone' = '{zone}';\n\
+             CREATE TABLE given ({columns}) WITH ('connector' = 'kinesis', 'stream' = 'a', {read});\n\
              CREATE TABLE found ({result}) WITH ('connector' = 'kinesis', 'stream' = 'b', {write});\n\
              INSERT INTO found {select}"
         );
         let options = read.split_once(", ").map_or("", |(_, options)| options);
+        let options = group.zone.as_deref().unwrap_or(options);
         // Many queries begin with the same views.
         let query = select.rsplit_once("n = 1) ").map_or(&*select, |(_, query)| query);
         let title = format!("{} ({columns}) {options}", query.replace(" AS x FROM given", ""));
@@ -228,9 +254,7 @@ fn results_have_the_bytes_of_flink() {
         // The number of answers with each kind of difference, and the first one.
         let mut kinds: BTreeMap<&str, (usize, String)> = BTreeMap::new();
         let records = records.iter().map(String::as_str).chain(["the end"]);
-        for ((record, want), found) in
-            records.zip(answers).zip(answers_of_leat(&planned, &group.records))
-        {
+        for ((record, want), found) in records.zip(answers).zip(answers_of_leat(&planned, &group)) {
             all += 1;
             let kind = match (&found, &want) {
                 _ if found == want => {

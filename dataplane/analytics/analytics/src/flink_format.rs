@@ -1,11 +1,14 @@
-//! The options of Flink's formats `json`, `csv` and `raw`, for reading and for writing.
+//! The options of Flink's formats `json`, `csv`, `raw` and `avro`, for reading and for writing.
 
+use crate::avro::AvroType;
 use crate::csv::CsvSyntax;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct FormatOptions {
     /// A record is the value of the only column, which is a text or binary.
     pub(crate) is_raw: bool,
+    /// The schema, if the format is `avro`.
+    pub(crate) avro: Option<AvroType>,
     /// A value that cannot be read is NULL, and a record that cannot be read is skipped.
     pub(crate) ignores_errors: bool,
     /// A JSON object without one of the columns is an error.
@@ -25,6 +28,7 @@ impl Default for FormatOptions {
     fn default() -> FormatOptions {
         FormatOptions {
             is_raw: false,
+            avro: None,
             ignores_errors: false,
             needs_all_members: false,
             has_iso_times: false,

@@ -14,6 +14,7 @@ use std::sync::Arc;
 use arrow_array::{ArrayRef, Int64Array, LargeStringArray};
 use arrow_buffer::OffsetBuffer;
 
+use crate::avro::AvroType;
 use crate::csv::CsvSyntax;
 use crate::expression::convert::{self, Conversion, parse_exact, parsed};
 use crate::output::OutputFormat;
@@ -101,6 +102,7 @@ enum Reader {
     Csv(CsvSyntax),
     /// A record is the value of the only column.
     Raw,
+    Avro(AvroType),
 }
 
 /// A row, or why it is refused.
@@ -277,6 +279,8 @@ impl InputSchema {
             InputSchema { columns: columns.clone(), ..InputSchema::new(Format::Json, columns)? };
         if rules.options.is_raw {
             schema.reader = Reader::Raw;
+        } else if let Some(avro) = &rules.options.avro {
+            schema.reader = Reader::Avro(avro.clone());
         } else if format == OutputFormat::Csv {
             schema.reader = Reader::Csv(rules.options.csv.clone());
         }
@@ -344,8 +348,12 @@ impl InputSchema {
     }
 
     fn read_rows(&self, data: &[u8], reading: &Reading<'_>, receive: &mut dyn FnMut(RowResult)) {
-        if matches!(self.reader, Reader::Raw) && !self.columns[0].kind.is_text() {
-            return receive(Ok(vec![Scalar::Bytes(data.to_vec())]));
+        match &self.reader {
+            Reader::Avro(schema) => return receive(schema.read_record(data)),
+            Reader::Raw if !self.columns[0].kind.is_text() => {
+                return receive(Ok(vec![Scalar::Bytes(data.to_vec())]));
+            }
+            _ => {}
         }
         let Ok(whole) = str::from_utf8(data) else {
             let compression = COMPRESSIONS.iter().find(|(start, _)| data.starts_with(start));
@@ -355,7 +363,7 @@ impl InputSchema {
         };
         let text = whole.strip_prefix('\u{feff}').unwrap_or(whole);
         match &self.reader {
-            Reader::Raw => receive(Ok(vec![Scalar::Text(whole.to_owned())])),
+            Reader::Raw | Reader::Avro(_) => receive(Ok(vec![Scalar::Text(whole.to_owned())])),
             // Flink skips an empty record.
             Reader::Json(_) if text.is_empty() && self.flink.is_some() => {}
             Reader::Json(paths) if self.is_exact => {

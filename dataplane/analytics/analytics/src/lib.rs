@@ -20,6 +20,7 @@
 //! This crate has no clock and no socket. The caller provides the files for state.
 
 mod aggregate;
+mod avro;
 mod cases;
 mod csv;
 mod engine;
@@ -40,7 +41,9 @@ mod sql;
 mod state;
 mod time;
 mod types;
+mod zone;
 
+pub use avro::{AvroCursor, Decoded};
 pub use cases::{Case, CaseError, Outcome};
 pub use engine::{Engine, ErrorRow, Progress, READABLE_STATE_FORMATS, STATE_FORMAT};
 pub use error::SqlError;
@@ -55,7 +58,8 @@ pub use plan::{
     ReplayStart, SinkConnector, TableSink, TableSource, plan, plan_flink,
 };
 pub use query::{
-    Discovery, Member, PlannedQuery, QueryMode, QueryStream, UniqueNames, streams_of_query,
+    Discovery, Member, PlannedQuery, QueryMode, QueryStream, UniqueNames, UpdatingTable,
+    streams_of_query,
 };
 pub use relation::{Column, Relation};
 pub use rows::{Rows, Scalar};

@@ -141,7 +141,7 @@ impl Relation {
 impl<'a> ColumnWriter<'a> {
     fn new(values: &'a dyn Array, column: &'a Column) -> ColumnWriter<'a> {
         match &column.kind {
-            Type::Timestamp => ColumnWriter::Timestamps(values.as_primitive()),
+            kind if kind.is_timestamp() => ColumnWriter::Timestamps(values.as_primitive()),
             kind if kind.integer_bits().is_some() => ColumnWriter::Integers(values.as_primitive()),
             kind if kind.is_text() => ColumnWriter::Texts(values.as_string()),
             _ => ColumnWriter::Other(values, column),

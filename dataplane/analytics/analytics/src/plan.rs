@@ -6,6 +6,7 @@ mod datatype;
 mod exact;
 mod explain;
 mod flink;
+mod group;
 mod join_condition;
 mod literal;
 mod log_parse;
@@ -38,6 +39,7 @@ use crate::relation::{Column, Relation};
 use crate::rows::Scalar;
 use crate::sql::{self, Dialect, Name, Statement};
 use crate::types::Type;
+use crate::zone::Zone;
 use sqlparser::tokenizer::Span;
 
 pub use datatype::ParseTypeError;
@@ -229,6 +231,10 @@ pub(super) struct Catalog {
     time_mode: Cell<flink::TimeMode>,
     /// `table.exec.state.ttl`
     ttl_millis: Option<i64>,
+    /// `table.local-time-zone`, unless it is UTC.
+    zone: Option<Zone>,
+    /// Whether the windows of the current queries are over instants. `None` before the first one.
+    has_local_windows: Cell<Option<bool>>,
     relations: Vec<Relation>,
     tables: Range<usize>,
     functions: Vec<UserFunction>,
@@ -257,6 +263,8 @@ impl Catalog {
             needs_event_time: Cell::new(false),
             time_mode: Cell::new(flink::TimeMode::Event),
             ttl_millis: None,
+            zone: None,
+            has_local_windows: Cell::new(None),
             relations,
             tables,
             functions: Vec::new(),

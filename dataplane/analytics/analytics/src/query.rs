@@ -13,10 +13,14 @@ mod discovery;
 mod json_members;
 pub(crate) mod member;
 pub(crate) mod stream;
+mod table;
 mod types;
 mod values;
 
+use arrow_schema::SortOptions;
+
 use crate::error::SqlError;
+use crate::expression::Expression;
 use crate::input::InputSchema;
 use crate::plan::{Application, NamedMembers, QueryPlan, on_large_stack, plan_query};
 use crate::relation::Relation;
@@ -24,6 +28,7 @@ use crate::sql::parse_query;
 pub use discovery::Discovery;
 pub use member::{Member, UniqueNames};
 pub use stream::{QueryMode, QueryStream};
+pub use table::UpdatingTable;
 
 #[derive(Debug)]
 pub struct PlannedQuery {
@@ -33,10 +38,13 @@ pub struct PlannedQuery {
     pub streams: Vec<QueryStream>,
     /// The schema of each stream.
     pub schemas: Vec<InputSchema>,
-    /// The number after `LIMIT`. The caller ends the query there.
+    /// The number after `LIMIT`. The caller ends the query there, or shows so many rows of its table.
     pub limit: Option<u64>,
     /// False if all rows come at the end of the input, and have that as their time.
     pub has_row_times: bool,
+    result: Relation,
+    /// The order of the rows, if they update a table.
+    table_order: Option<Vec<(Expression, SortOptions)>>,
 }
 
 impl PlannedQuery {
@@ -54,7 +62,8 @@ impl PlannedQuery {
             let (written, named) = (parse_query(text)?, NamedMembers::default());
             let plan = |streams: &[QueryStream]| plan_query(&written, streams, mode, now, &named);
             let first = types::choose(&named, &mut streams, &plan)?;
-            let QueryPlan { mut application, has_row_times, .. } = plan(&streams)?;
+            let QueryPlan { mut application, has_row_times, width, table_order, .. } =
+                plan(&streams)?;
             // A wider type must not change how the numbers so far are written.
             let results = application.relations[streams.len()].columns.iter_mut();
             for (column, before) in results.zip(&first.application.relations[streams.len()].columns)
@@ -66,13 +75,35 @@ impl PlannedQuery {
             application.warnings = first.application.warnings;
             application.warnings.extend(streams.iter().flat_map(QueryStream::all_warnings));
             let schemas = streams.iter().map(QueryStream::schema).collect::<Result<_, _>>()?;
-            Ok(PlannedQuery { application, streams, schemas, limit: written.limit, has_row_times })
+            let mut result = application.relations[streams.len()].clone();
+            result.columns.truncate(width);
+            Ok(PlannedQuery {
+                application,
+                streams,
+                schemas,
+                limit: written.limit,
+                has_row_times,
+                result,
+                table_order,
+            })
         })
     }
 
     #[must_use]
     pub fn result(&self) -> &Relation {
-        &self.application.relations[self.streams.len()]
+        &self.result
+    }
+
+    /// True if the results are changes for an [`UpdatingTable`].
+    #[must_use]
+    pub fn is_updating(&self) -> bool {
+        self.table_order.is_some()
+    }
+
+    /// An empty table for the results, if they update one.
+    #[must_use]
+    pub fn updating_table(&self) -> Option<UpdatingTable> {
+        self.table_order.as_ref().map(|order| UpdatingTable::new(&self.result, order))
     }
 }
 

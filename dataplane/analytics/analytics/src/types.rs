@@ -8,6 +8,8 @@ use std::mem::discriminant;
 
 use arrow_schema::{DataType, Field, Fields};
 
+use crate::zone::Zone;
+
 /// The length of VARCHAR without a length.
 pub(crate) const TEXT_LENGTH_MAX: u32 = 65_535;
 /// The length of STRING in Flink SQL.
@@ -42,6 +44,8 @@ pub enum Type {
     Time,
     /// Milliseconds since 1970-01-01 00:00:00 UTC.
     Timestamp,
+    /// The same for `TIMESTAMP_LTZ` of Flink SQL, if it is shown in another zone than UTC.
+    Instant(Zone),
     /// Milliseconds. The units matter only for conversions to numbers and texts.
     Interval {
         first: Unit,
@@ -80,6 +84,19 @@ impl Unit {
 }
 
 impl Type {
+    /// `TIMESTAMP_LTZ`. `None` is UTC.
+    pub(crate) fn of_instants(zone: Option<&Zone>) -> Type {
+        zone.cloned().map_or(Type::Timestamp, Type::Instant)
+    }
+
+    pub(crate) fn zone(&self) -> Option<&Zone> {
+        if let Type::Instant(zone) = self { Some(zone) } else { None }
+    }
+
+    pub(crate) fn is_timestamp(&self) -> bool {
+        matches!(self, Type::Timestamp | Type::Instant(_))
+    }
+
     /// The Arrow type of arrays with values of this type.
     pub(crate) fn arrow(&self) -> DataType {
         match self {
@@ -92,6 +109,7 @@ impl Type {
             | Type::Date
             | Type::Time
             | Type::Timestamp
+            | Type::Instant(_)
             | Type::Interval { .. } => DataType::Int64,
             Type::Decimal { scale, .. } => {
                 DataType::Decimal128(DECIMAL_PRECISION, scale.cast_signed())
@@ -210,6 +228,8 @@ impl Type {
                     },
                 }
             }
+            (instant @ Type::Instant(_), Type::Timestamp)
+            | (Type::Timestamp, instant @ Type::Instant(_)) => instant.clone(),
             (Type::Binary(one), Type::Binary(other)) => Type::Binary(*one.max(other)),
             (Type::Array(one), Type::Array(other)) => Type::Array(Box::new(one.common(other)?)),
             (Type::Map(one), Type::Map(other)) => {
@@ -245,6 +265,7 @@ impl fmt::Display for Type {
             Type::Date => f.write_str("DATE"),
             Type::Time => f.write_str("TIME"),
             Type::Timestamp => f.write_str("TIMESTAMP"),
+            Type::Instant(_) => f.write_str("TIMESTAMP_LTZ"),
             Type::Interval { .. } => f.write_str("INTERVAL"),
             Type::Record(_) => f.write_str("a record"),
             Type::Array(element) => write!(f, "ARRAY<{element}>"),

@@ -104,7 +104,7 @@ Delimiter: string | null, Columns: Array<QueryColumn>, };
 /**
  * A line in the response of RunQuery.
  */
-export type QueryMessage = { Start: QueryStart, } | { Progress: QueryProgress, Rows: Array<QueryRow>, } | { Text: string, } | { End: QueryEnd, };
+export type QueryMessage = { Start: QueryStart, } | { Progress: QueryProgress, Rows: Array<QueryRow>, } | { Table: Array<QueryRow>, RowCount: number, } | { Text: string, } | { End: QueryEnd, };
 
 /**
  * The counts are those since the last message.
@@ -126,6 +126,10 @@ export type QueryStart = { Inputs: Array<QueryInput>, Columns: Array<ResultColum
  * False if all rows come at the end of the input.
  */
 HasRowTimes: boolean,
+/**
+ * True if the results come as `Table`, which replaces the one before it.
+ */
+IsUpdating: boolean,
 /**
  * The inputs of an application with this query. Empty if there is an `ApplicationError`.
  */

@@ -15,6 +15,10 @@ import type { Run } from "./use-run";
 
 const VIEWS = ["Rows", "Plan", "As an application"];
 
+function keepsNewest({ request, start }: Run): boolean {
+  return request.EndTimestamp === undefined && !start?.IsUpdating;
+}
+
 export function Results({ run, start }: { run: Run; start: QueryStart }): VNode {
   const { isUtc } = useSession();
   const [view, setView] = useState(VIEWS[0]);
@@ -30,7 +34,7 @@ export function Results({ run, start }: { run: Run; start: QueryStart }): VNode 
           {formatCountOf(rowCount, "row")} from {formatCountOf(records, "record")}
           {reachedMillis ? `, up to ${formatSecond(reachedMillis, isUtc)}` : ""}.
           {rows.length < rowCount &&
-            ` The ${run.request.EndTimestamp === undefined ? "newest" : "first"} ${formatCount(rows.length)} are kept.`}
+            ` The ${keepsNewest(run) ? "newest" : "first"} ${formatCount(rows.length)} are kept.`}
         </span>
       </div>
       {start.Warnings.map((warning) => (
@@ -54,9 +58,9 @@ export function Results({ run, start }: { run: Run; start: QueryStart }): VNode 
   );
 }
 
-function RowTable({ run, start: { Columns, HasRowTimes } }: { run: Run; start: QueryStart }): VNode {
+function RowTable({ run, start: { Columns, HasRowTimes, IsUpdating } }: { run: Run; start: QueryStart }): VNode {
   const { isUtc } = useSession();
-  const isEndless = run.request.EndTimestamp === undefined;
+  const isEndless = keepsNewest(run);
   const page = usePage(
     useMemo(() => (isEndless ? run.rows.toReversed() : run.rows), [run.rows, isEndless]),
     20,
@@ -93,7 +97,9 @@ function RowTable({ run, start: { Columns, HasRowTimes } }: { run: Run; start: Q
         </table>
       </div>
       {run.rowCount === 0 && (
-        <p class="muted">{run.isRunning ? "No rows yet. The rows of a window appear when it ends." : "No rows."}</p>
+        <p class="muted">
+          {run.isRunning ? `No rows yet.${IsUpdating ? "" : " The rows of a window appear when it ends."}` : "No rows."}
+        </p>
       )}
       {page.pager}
     </section>

@@ -1,4 +1,4 @@
-// Runs a query, and keeps its newest rows, or the first ones of a query that ends.
+// Runs a query, and keeps its newest rows, or the first ones of a query that ends or updates a table.
 
 import { useEffect, useState } from "preact/hooks";
 import { type QueryRequest, runQuery } from "../api/queries";
@@ -37,6 +37,7 @@ function withMessage(run: Run, message: QueryMessage): Run {
   if ("Start" in message) return { ...run, start: message.Start };
   if ("End" in message) return { ...run, end: message.End, isRunning: false };
   if ("Text" in message) return run;
+  if ("Table" in message) return { ...run, rows: message.Table, rowCount: message.RowCount };
   const { Rows, Records, Errors, LastError, ReachedMillis } = message.Progress;
   // The rows that are kept have no gaps.
   const before = Rows > message.Rows.length && run.request.EndTimestamp === undefined ? [] : run.rows;

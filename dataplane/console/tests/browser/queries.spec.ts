@@ -215,3 +215,22 @@ test("a query that ends sorts all rows, takes types, and exports more than the p
   await page.reload();
   await expect(page.getByLabel("UTC")).toBeChecked();
 });
+
+test("groups without a window are a table that new records update", async ({ page, leat }) => {
+  await leat.start();
+  await leat.create("votes", 2);
+  const vote = (names: string): Promise<unknown> =>
+    leat.put(
+      "votes",
+      numbered(names.length, (n) => [`key-${n}`, JSON.stringify({ name: names[n] })]),
+    );
+  await vote("aab");
+  await page.goto(`${leat.console}#/query?stream=votes`);
+  await page.getByLabel("From").selectOption({ label: "The oldest record" });
+  await run(page, "SELECT name, COUNT(*) AS n FROM votes GROUP BY name ORDER BY n DESC LIMIT 2");
+  await expect(page.locator(".rows td")).toHaveText(["a", "2", "b", "1"]);
+  await vote("ccc");
+  await expect(page.locator(".rows td")).toHaveText(["c", "3", "a", "2"]);
+  await expect(page.locator(".counts")).toContainText("Running 2 rows from 6 records");
+  expect(String(await downloaded(page, "Export CSV"))).toBe("\ufeffNAME,N\nc,3\na,2\n");
+});

@@ -2,6 +2,7 @@
 //!
 //! They implement the traits of [`destination`](crate::destination) and know nothing of who writes.
 
+mod changelog;
 mod http_endpoint;
 mod iceberg;
 mod position;

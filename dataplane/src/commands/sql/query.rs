@@ -6,11 +6,11 @@ use std::time::{Duration, Instant};
 use analytics::{PlannedQuery, QueryStream, Relation, Rows};
 use analytics_runner::query::{
     ExportFormat, Query, QueryCounts, QueryError, QueryOutput, QuerySettings, ReadPosition,
-    SampledStream, streams_in,
+    SampledStream, ShownTable, streams_in,
 };
 use anyhow::{anyhow, ensure};
 use clap::builder::{PossibleValuesParser, TypedValueParser};
-use indicatif::ProgressBar;
+use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use kinesis_client::{Client, ClientArgs, Service, Start};
 use model::{Clock, SystemClock, UnixMillis};
 
@@ -20,8 +20,10 @@ use crate::commands::get::stream_names;
 use crate::commands::output::{counted, note, print, printable, write};
 use crate::commands::start::{end_option, start_option};
 
-/// The pause between two warnings about skipped records.
-const WARNING_PAUSE: Duration = Duration::from_secs(1);
+/// More than fit on a screen.
+const SCREEN_ROWS_MAX: usize = 200;
+/// The pause between two warnings about skipped records, and between two versions of a table.
+const REPORT_PAUSE: Duration = Duration::from_secs(1);
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct QueryArgs {
@@ -35,7 +37,7 @@ pub(crate) struct QueryArgs {
     /// The same as --from oldest.
     #[arg(long, conflicts_with = "from")]
     from_oldest: bool,
-    /// End after the newest record. Groups and sorts then need no window.
+    /// End after the newest record. Sorts then need no window, and groups are printed once.
     #[arg(long)]
     no_follow: bool,
     /// As --no-follow, but only with the records before this age or time of arrival.
@@ -62,6 +64,8 @@ struct Printer {
     explains: bool,
     is_started: bool,
     progress: ProgressBar,
+    /// True if `progress` draws the table of the results in a terminal.
+    redraws: bool,
     /// The number of skipped records in the last warning.
     reported: u64,
 }
@@ -103,6 +107,7 @@ pub(crate) async fn run(args: &QueryArgs) -> anyhow::Result<()> {
         } else {
             ProgressBar::new_spinner()
         },
+        redraws: false,
         reported: 0,
     };
     let result = tokio::select! {
@@ -110,6 +115,9 @@ pub(crate) async fn run(args: &QueryArgs) -> anyhow::Result<()> {
         _ = tokio::signal::ctrl_c() => if end == InputEnd::Never { Ok(()) } else { Err(anyhow!("interrupted")) },
     };
     printer.progress.finish_and_clear();
+    let table =
+        if printer.redraws { query.table(usize::MAX) } else { query.changed_table(usize::MAX) };
+    table.filter(|_| !printer.explains).inspect(|table| printer.print(printer.lines_of(table)));
     // Rows may have pushed an earlier warning off the screen.
     printer.reported = 0;
     printer.report_skipped(&query.counts);
@@ -122,7 +130,7 @@ async fn feed(
     query: &mut Query,
     printer: &mut Printer,
 ) -> anyhow::Result<()> {
-    let (mut count, mut next_warning) = (0, Instant::now());
+    let (mut count, mut next_report) = (0, Instant::now());
     loop {
         let (records, bound, position) = reader.read().await?;
         count += records.len() as u64;
@@ -132,9 +140,10 @@ async fn feed(
         if is_complete || printer.explains && printer.is_started {
             return Ok(());
         }
-        if position == ReadPosition::CaughtUp && next_warning <= Instant::now() {
+        if position == ReadPosition::CaughtUp && next_report <= Instant::now() {
             printer.report_skipped(&query.counts);
-            next_warning = Instant::now() + WARNING_PAUSE;
+            printer.update_table(query);
+            next_report = Instant::now() + REPORT_PAUSE;
         }
     }
 }
@@ -168,7 +177,13 @@ impl QueryOutput for Printer {
         self.is_started = true;
         query.application.warnings.iter().for_each(|warning| self.warn(warning));
         if !self.explains {
-            return self.print(self.format.header(query.result()));
+            self.redraws = query.is_updating() && std::io::stdout().is_terminal();
+            if self.redraws {
+                let style = ProgressStyle::with_template("{msg}").expect("the template is valid");
+                self.progress = ProgressBar::with_draw_target(None, ProgressDrawTarget::stdout())
+                    .with_style(style);
+            }
+            return self.print(self.format.header(query.result()).filter(|_| !query.is_updating()));
         }
         self.progress.finish_and_clear();
         print(query.application.to_string().trim_end());
@@ -185,6 +200,24 @@ impl QueryOutput for Printer {
 }
 
 impl Printer {
+    /// A terminal shows the newest version of a table. A file gets each one, with an empty line after it.
+    fn update_table(&self, query: &mut Query) {
+        let rows_max = if self.redraws { SCREEN_ROWS_MAX } else { usize::MAX };
+        let Some(table) = query.changed_table(rows_max) else { return };
+        let lines = self.lines_of(&table);
+        if !self.redraws {
+            return self.print(lines);
+        }
+        self.progress.set_message(
+            Vec::from_iter(lines.iter().map(|it| printable(it.as_bytes()))).join("\n"),
+        );
+    }
+
+    fn lines_of(&self, ShownTable { result, rows, .. }: &ShownTable<'_>) -> Vec<String> {
+        let lines = (0..rows.len()).map(|row| self.format.line(result, rows, row));
+        self.format.header(result).into_iter().chain(lines).chain([String::new()]).collect()
+    }
+
     fn print(&self, lines: impl IntoIterator<Item = String>) {
         let is_terminal = std::io::stdout().is_terminal();
         let shown = |line: String| if is_terminal { printable(line.as_bytes()) } else { line };

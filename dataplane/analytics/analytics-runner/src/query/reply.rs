@@ -10,6 +10,7 @@ use ts_rs::TS;
 pub enum QueryMessage {
     Start { start: QueryStart },
     Progress { progress: QueryProgress, rows: Vec<QueryRow> },
+    Table { table: Vec<QueryRow>, row_count: usize },
     Export { text: String },
     End { end: QueryEnd },
 }
@@ -23,6 +24,8 @@ pub struct QueryStart {
     pub warnings: Vec<String>,
     /// False if all rows come at the end of the input.
     pub has_row_times: bool,
+    /// True if the results come as `Table`, which replaces the one before it.
+    pub is_updating: bool,
     /// The inputs of an application with this query. Empty if there is an `ApplicationError`.
     pub application_inputs: Vec<QueryInput>,
     pub application_error: Option<String>,

@@ -1,9 +1,11 @@
 //! Runs a planned query on records.
 
-use analytics::{END_OF_INPUT, Engine, PlannedQuery, RESULT, Record, StateError, StateStorage};
+use analytics::{
+    END_OF_INPUT, Engine, PlannedQuery, RESULT, Record, StateError, StateStorage, UpdatingTable,
+};
 use processing::{decode, user_records};
 
-use super::{QueryCounts, QueryError, QueryOutput, QueryRecord};
+use super::{QueryCounts, QueryError, QueryOutput, QueryRecord, ShownTable};
 
 /// The engine takes a step when the decoded records reach this size.
 const STEP_BYTES: usize = 1 << 20;
@@ -12,6 +14,9 @@ pub(super) struct RunningQuery {
     planned: PlannedQuery,
     engine: Engine,
     rows_left: u64,
+    table: Option<UpdatingTable>,
+    /// True if the table may differ from the one that was last shown.
+    pub(super) has_changed: bool,
     memory_bytes_max: usize,
 }
 
@@ -21,9 +26,21 @@ impl RunningQuery {
         memory_bytes_max: usize,
     ) -> Result<RunningQuery, QueryError> {
         let engine = Engine::new(&planned.application, &[], StateStorage::in_memory());
-        let (engine, rows_left) =
-            (engine.map_err(QueryError::Other)?, planned.limit.unwrap_or(u64::MAX));
-        Ok(RunningQuery { planned, engine, rows_left, memory_bytes_max })
+        let (engine, table) = (engine.map_err(QueryError::Other)?, planned.updating_table());
+        let rows_left = planned.limit.filter(|_| table.is_none()).unwrap_or(u64::MAX);
+        Ok(RunningQuery { planned, engine, rows_left, table, has_changed: false, memory_bytes_max })
+    }
+
+    pub(super) fn table(&mut self, rows_max: usize) -> Option<ShownTable<'_>> {
+        let table = self.table.as_ref()?;
+        let limit = self.planned.limit.and_then(|limit| usize::try_from(limit).ok());
+        let row_count = table.row_count().min(limit.unwrap_or(usize::MAX));
+        self.has_changed = false;
+        Some(ShownTable {
+            result: self.planned.result(),
+            rows: table.first_rows(row_count.min(rows_max)),
+            row_count,
+        })
     }
 
     /// Returns true if the query is complete.
@@ -83,6 +100,11 @@ impl RunningQuery {
         let failed = |error: StateError| QueryError::Other(error.to_string());
         let mut progress = self.engine.advance(bound).map_err(failed)?;
         for (_, rows) in progress.all_rows().map_err(failed)?.iter().filter(|it| it.0 == RESULT) {
+            if let Some(table) = &mut self.table {
+                table.apply(rows).map_err(QueryError::Other)?;
+                self.has_changed = true;
+                continue;
+            }
             let count = self.rows_left.min(rows.len() as u64);
             out.add_rows(self.planned.result(), &rows.slice(0, count as usize));
             self.rows_left -= count;
@@ -93,7 +115,8 @@ impl RunningQuery {
             .into_iter()
             .for_each(|error| counts.skip(format!("a row or a group failed: {}", error.message)));
         // Sorting and returning the state doubles its size.
-        if self.memory_bytes_max / 2 < self.engine.memory_bytes() {
+        let table_bytes = self.table.as_ref().map_or(0, UpdatingTable::memory_bytes);
+        if self.memory_bytes_max / 2 < self.engine.memory_bytes() + table_bytes {
             return Err(QueryError::Other(format!(
                 "The query needs more than {} MiB of memory. Read fewer records or columns, or make fewer groups.",
                 self.memory_bytes_max >> 20

@@ -42,6 +42,10 @@ fn run(text: &str, records: &str) -> Result<Lines, QueryError> {
         }));
         let position = if is_bounded { ReadPosition::End } else { ReadPosition::CaughtUp };
         query.push(batch, time + 1, position, &mut out)?;
+        if let Some(table) = query.changed_table(usize::MAX) {
+            out.add_rows(table.result, &table.rows);
+            out.lines.push("--".to_owned());
+        }
     }
     let QueryCounts { skipped, last_error, .. } = query.counts;
     out.lines.extend(last_error.map(|error| format!("{skipped} skipped: {error}")));
@@ -65,6 +69,35 @@ fn check(records: &str, cases: &[(&str, &str)]) {
     });
     let wrong: String = wrong.collect();
     assert!(wrong.is_empty(), "{wrong}");
+}
+
+#[test]
+fn groups_without_a_window_update_a_table() {
+    let sales = r#"{"shop": "b", "n": 1}
+        {"shop": "a", "n": 2}
+---     {"shop": "b", "n": 4}
+        {"n": 3}
+---     {"shop": "a", "n": 0}"#;
+    check(
+        sales,
+        &[
+            (
+                "SELECT shop, SUM(n) AS n FROM ev GROUP BY 1",
+                "SHOP,N | a,2 | b,1 | -- | a,2 | b,5 | ,3 | --",
+            ),
+            ("SELECT COUNT(*) AS n FROM ev", "N | 2 | -- | 4 | -- | 5 | --"),
+            (
+                "SELECT shop FROM ev GROUP BY shop ORDER BY SUM(n) DESC LIMIT 1",
+                "SHOP | a | -- | b | --",
+            ),
+            (
+                "SELECT COUNT(*) AS n FROM ev GROUP BY shop HAVING COUNT(*) < 2",
+                "N | 1 | 1 | -- | 1 | 1 | -- | 1 | --",
+            ),
+            ("SELECT * FROM (SELECT shop FROM ev GROUP BY shop)", "!would never end"),
+            ("SELECT COUNT(*) FROM ev UNION ALL SELECT COUNT(*) FROM ev", "!would never end"),
+        ],
+    );
 }
 
 #[test]
@@ -251,7 +284,7 @@ fn a_query_that_ends_needs_no_window() {
         "1\n---\n2\n3",
         &[
             ("SELECT * FROM ev LIMIT 2", "COL_0 | 1 | 2"),
-            ("SELECT COUNT(*) FROM ev", "!--no-follow"),
+            ("SELECT * FROM (SELECT COUNT(*) FROM ev)", "!--no-follow"),
         ],
     );
     let large = format!("{}\n", "x".repeat(100_000)).repeat(30);

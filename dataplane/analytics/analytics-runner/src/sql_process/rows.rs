@@ -14,6 +14,7 @@ use crate::query::reply::{
 };
 use crate::query::{
     ExportFormat, Query, QueryCounts, QueryError, QueryOutput, QueryRecord, QuerySettings,
+    ShownTable,
 };
 
 /// A report has the newest rows within these limits. A query that ends reports only its first rows.
@@ -52,8 +53,13 @@ fn run(mut query: Query, report: &mut Report) -> io::Result<Result<(), QueryErro
         let Batch { records, bound, position, wants_report } =
             message::read(&mut input, usize::MAX)?;
         let pushed = query.push(read_records(records, &mut input)?, bound, position, report);
+        if report.export.is_some() && query.table(0).is_some() {
+            let why = "The table of this query updates without end. An export needs EndTimestamp.";
+            return Ok(Err(QueryError::Other(why.to_owned())));
+        }
         let has_ended = !matches!(pushed, Ok(false));
         if report.is_started && (wants_report || has_ended) {
+            query.changed_table(ROWS_MAX).inspect(|table| report.send_table(table));
             report.send_progress(std::mem::take(&mut query.counts), bound);
         }
         if has_ended {
@@ -100,6 +106,7 @@ impl QueryOutput for Report {
             plan: query.application.to_string(),
             warnings: query.application.warnings.clone(),
             has_row_times: query.has_row_times,
+            is_updating: query.is_updating(),
             application_inputs: application
                 .iter()
                 .flat_map(|it| &it.streams)
@@ -126,8 +133,7 @@ impl QueryOutput for Report {
                 self.kept_rows -= 1;
                 self.kept_bytes -= size_of_row(&oldest);
             }
-            let values = rows.texts(result, row).into_iter().map(|text| text.map(shortened));
-            let row = QueryRow { millis: rows.times.value(row), values: values.collect() };
+            let row = shown_row(result, rows, row);
             self.kept_rows += 1;
             self.kept_bytes += size_of_row(&row);
             self.rows.push_back(row);
@@ -165,6 +171,15 @@ impl Report {
         }
     }
 
+    fn send_table(&mut self, ShownTable { result, rows, row_count }: &ShownTable<'_>) {
+        let mut bytes = 0;
+        let table = (0..rows.len()).map(|row| shown_row(result, rows, row)).take_while(|row| {
+            bytes += size_of_row(row);
+            bytes <= ROWS_BYTES_MAX
+        });
+        self.send(&QueryMessage::Table { table: table.collect(), row_count: *row_count });
+    }
+
     fn send_progress(&mut self, counts: QueryCounts, reached_millis: i64) {
         let QueryCounts { records, rows, skipped: errors, last_error } = counts;
         let last_error = last_error.map(shortened);
@@ -175,6 +190,11 @@ impl Report {
             (self.kept_rows, self.kept_bytes) = (0, 0);
         }
     }
+}
+
+fn shown_row(result: &Relation, rows: &Rows, row: usize) -> QueryRow {
+    let values = rows.texts(result, row).into_iter().map(|text| text.map(shortened));
+    QueryRow { millis: rows.times.value(row), values: values.collect() }
 }
 
 /// About the size as JSON.

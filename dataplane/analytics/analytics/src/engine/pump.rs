@@ -133,8 +133,9 @@ impl Pump {
                 Box::new(InOrder::new(time, late.as_ref(), *keeps_peers, storage))
             }
             Plan::Windows { time, windows, needed, .. } => {
-                Box::new(AssignWindows::new(time, *windows, needed.clone()))
+                Box::new(AssignWindows::new(time, windows.clone(), needed.clone()))
             }
+            Plan::Shift { shift, .. } => Box::new(shift.clone()),
             Plan::GroupWindows { settings, .. } => Box::new(GroupWindows::new(settings, storage)),
             Plan::Sessions { settings, .. } => Box::new(Sessions::new(settings, storage)),
             Plan::Matches { pattern, .. } => Box::new(Matcher::new(pattern, storage)),

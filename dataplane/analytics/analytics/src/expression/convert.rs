@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use arrow_array::cast::AsArray;
 use arrow_array::types::{Decimal128Type, Int64Type};
-use arrow_array::{Array, ArrayRef, Float64Array};
+use arrow_array::{Array, ArrayRef, Float64Array, Int64Array};
 
 use super::datetime::{interval_text, parse_interval};
 use super::digits::{check_range, decimal_text, fits, number, real, too_large};
@@ -52,6 +52,8 @@ pub(crate) fn can_cast_flink(from: &Type, to: &Type) -> bool {
         (from, to) if let Some(pairs) = from.paired_parts(to) => {
             pairs.into_iter().all(|(from, to)| can_cast_flink(from, to))
         }
+        (Type::Instant(_), to) => can_cast_flink(&Type::Timestamp, to),
+        (from, Type::Instant(_)) => can_cast_flink(from, &Type::Timestamp),
         (from, to) if from.is_nested() => to.is_text(),
         (from, to) if to.is_nested() => *from == Type::Null,
         (Type::Boolean, to) if to.is_number() => true,
@@ -68,6 +70,7 @@ pub(crate) fn can_assign(from: &Type, to: &Type) -> bool {
         || *from == Type::Null
         || from.is_number() && to.is_number()
         || from.is_text() && to.is_text()
+        || from.is_timestamp() && to.is_timestamp()
         || matches!((from, to), (Type::Binary(_), Type::Binary(_)))
         || from
             .paired_parts(to)
@@ -99,6 +102,16 @@ pub(crate) fn convert(
                     .all(|it| fits(*it, *precision)) =>
         {
             return Ok(values);
+        }
+        (Type::Instant(zone), to) => {
+            let times: Int64Array = values.as_primitive::<Int64Type>().unary(|it| zone.local(it));
+            return convert(Arc::new(times), &Type::Timestamp, to, conversion);
+        }
+        (from, Type::Instant(zone)) => {
+            let times = convert(values, from, &Type::Timestamp, conversion)?;
+            let instants: Int64Array =
+                times.as_primitive::<Int64Type>().unary(|it| zone.instant(it));
+            return Ok(Arc::new(instants));
         }
         (Type::Real, Type::Double) | (Type::Interval { .. }, Type::Interval { .. }) => {
             return Ok(values);
@@ -253,6 +266,7 @@ pub(crate) fn shown(value: &Scalar, kind: &Type) -> String {
         (Scalar::Null, _) => "NULL".to_owned(),
         (Scalar::Boolean(value), _) => value.to_string().to_uppercase(),
         (Scalar::Long(millis), Type::Timestamp) => time::timestamp_text(*millis),
+        (Scalar::Long(millis), Type::Instant(zone)) => time::timestamp_text(zone.local(*millis)),
         (Scalar::Long(millis), Type::Date) => time::date_text(*millis),
         (Scalar::Long(millis), Type::Time) => time::time_text(*millis),
         (Scalar::Long(millis), Type::Interval { first, last }) => {

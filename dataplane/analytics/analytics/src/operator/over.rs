@@ -8,7 +8,9 @@ use serde::{Deserialize, Serialize};
 
 use super::keys::{EncodedKeys, Keys};
 use super::{Operator, Output, ValidParts};
-use crate::aggregate::{AggregateCall, Aggregator, Sliding, SlidingDistinct, State, Values};
+use crate::aggregate::{
+    AggregateCall, Aggregator, Sliding, SlidingCount, SlidingDistinct, State, Values,
+};
 use crate::expression::{Expression, Fault};
 use crate::rows::{BATCH, Rows, Scalar, array, array_bytes, scalar};
 use crate::state::{ExpiringState, StatePart, StateResult, StateStorage, StateValue};
@@ -107,7 +109,7 @@ impl StateValue for Partition {
     fn heap_bytes(&self) -> usize {
         let bytes = |state: &CallState| match state {
             CallState::Total(state) => state.heap_bytes(),
-            CallState::Aggregate(_) | CallState::Distinct(_) => {
+            CallState::Aggregate(_) | CallState::Distinct(_) | CallState::Count(_) => {
                 self.times.len() * size_of::<State>()
             }
             CallState::Value(window) => window.len() * size_of::<Scalar>(),
@@ -132,6 +134,8 @@ enum CallState {
     Aggregate(Sliding),
     Distinct(SlidingDistinct),
     Value(VecDeque<Scalar>),
+    /// `COUNT(DISTINCT …)`
+    Count(SlidingCount),
 }
 
 /// The arguments of a call for a batch.
@@ -299,9 +303,8 @@ impl RunningFrame {
         });
         let arguments = arguments.collect::<Result<Vec<Arguments>, Fault>>()?;
         let bytes = arguments.iter().map(|arguments| match arguments {
-            Arguments::Aggregate(Values::Encoded(values, _)) | Arguments::Value(values, _) => {
-                array_bytes(values)
-            }
+            Arguments::Aggregate(Values::Encoded(values, _) | Values::Distinct(values, _))
+            | Arguments::Value(values, _) => array_bytes(values),
             Arguments::Aggregate(_) => 0,
         });
         let value_bytes = bytes.sum::<usize>() / rows.len().max(1);
@@ -310,9 +313,12 @@ impl RunningFrame {
 
     /// A partition without rows.
     fn partition(&self) -> Partition {
-        let states = self.calls.iter().map(|call| match call.function {
+        let states = self.calls.iter().map(|call| match &call.function {
             RunningFunction::Aggregate(_) if self.extent == Extent::Unlimited => {
                 CallState::Total(State::default())
+            }
+            RunningFunction::Aggregate(it) if it.call().is_distinct => {
+                CallState::Count(SlidingCount::default())
             }
             RunningFunction::Aggregate(_) => CallState::Aggregate(Sliding::default()),
             RunningFunction::Distinct(_) => CallState::Distinct(SlidingDistinct::default()),
@@ -367,6 +373,10 @@ impl RunningFrame {
                     window.push(aggregator, values, row);
                     (0..removed).for_each(|_| window.pop());
                 }
+                (_, CallState::Count(window), Arguments::Aggregate(values)) => {
+                    window.push(values, row);
+                    (0..removed).for_each(|_| window.pop());
+                }
                 (_, CallState::Value(window), Arguments::Value(values, _)) => {
                     window.push_back(scalar(values, row));
                     window.drain(..removed);
@@ -394,6 +404,7 @@ impl RunningFrame {
             (RunningFunction::Distinct(aggregator), CallState::Distinct(window), _) => {
                 window.result(aggregator)
             }
+            (_, CallState::Count(window), _) => Ok(window.result()),
             (
                 RunningFunction::Value(call),
                 CallState::Value(window),

@@ -7,14 +7,14 @@ use crate::expression::Fault;
 use crate::state::{Key, StateResult};
 use crate::types::Type;
 
-pub(super) struct RowCodec {
+pub(crate) struct RowCodec {
     converter: RowConverter,
     /// A row with NULL in each column.
-    pub(super) nulls: Key,
+    pub(crate) nulls: Key,
 }
 
 impl RowCodec {
-    pub(super) fn new(kinds: &[Type]) -> RowCodec {
+    pub(crate) fn new(kinds: &[Type]) -> RowCodec {
         let fields = kinds.iter().map(|kind| SortField::new(kind.arrow())).collect();
         let converter = RowConverter::new(fields).expect("all types can be compared");
         let nulls: Vec<ArrayRef> = kinds.iter().map(|it| new_null_array(&it.arrow(), 1)).collect();
@@ -22,11 +22,11 @@ impl RowCodec {
         RowCodec { nulls: nulls.row(0).data().into(), converter }
     }
 
-    pub(super) fn encode(&self, columns: &[ArrayRef]) -> Result<EncodedRows, Fault> {
+    pub(crate) fn encode(&self, columns: &[ArrayRef]) -> Result<EncodedRows, Fault> {
         Ok(self.converter.convert_columns(columns)?)
     }
 
-    pub(super) fn decode(&self, rows: &[Key]) -> StateResult<Vec<ArrayRef>> {
+    pub(crate) fn decode(&self, rows: &[Key]) -> StateResult<Vec<ArrayRef>> {
         let parser = self.converter.parser();
         Ok(self.converter.convert_rows(rows.iter().map(|row| parser.parse(row)))?)
     }

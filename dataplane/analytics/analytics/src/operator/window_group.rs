@@ -77,7 +77,7 @@ impl GroupWindows {
             keys: Keys::new(&settings.keys),
             assign: AssignWindows::new(
                 &settings.time,
-                settings.windows,
+                settings.windows.clone(),
                 Some(settings.needed.clone()),
             ),
             settings,

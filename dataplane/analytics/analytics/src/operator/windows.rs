@@ -9,9 +9,10 @@ use super::{Operator, Output, ValidParts};
 use crate::expression::Expression;
 use crate::rows::{BATCH, BatchSize, Rows};
 use crate::state::StateResult;
+use crate::zone::Zone;
 
 /// Windows of a fixed length. All lengths are in milliseconds.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Windows {
     /// The time between two windows.
     pub(crate) step: i64,
@@ -20,28 +21,30 @@ pub(crate) struct Windows {
     pub(crate) offset: i64,
     /// The windows begin together, and each is a step longer than the one before.
     pub(crate) is_cumulative: bool,
+    /// The zone in which the times, the starts and the ends are local times. The last millisecond is an instant then.
+    pub(crate) zone: Option<Zone>,
 }
 
 impl Windows {
     /// True if each time is in several windows, which begin and end at whole steps.
-    pub(crate) fn has_panes(self) -> bool {
+    pub(crate) fn has_panes(&self) -> bool {
         self.step < self.size && self.size % self.step == 0
     }
 
     /// The step in which a time is.
-    pub(super) fn pane(self, time: i64) -> Range<i64> {
+    pub(super) fn pane(&self, time: i64) -> Range<i64> {
         let start = self.floor(time, self.step);
         start..start.saturating_add(self.step)
     }
 
     /// Rounds a time down to the offset plus a multiple of `length`.
-    fn floor(self, time: i64, length: i64) -> i64 {
+    fn floor(&self, time: i64, length: i64) -> i64 {
         time.saturating_sub(time.saturating_sub(self.offset).rem_euclid(length))
     }
 
     /// The starts and ends of the windows in which a time is, the earliest end first.
-    pub(super) fn at(self, time: i64) -> impl DoubleEndedIterator<Item = (i64, i64)> {
-        let Windows { step, size, is_cumulative, .. } = self;
+    pub(super) fn at(&self, time: i64) -> impl DoubleEndedIterator<Item = (i64, i64)> + use<> {
+        let Windows { step, size, is_cumulative, .. } = *self;
         let floor = |length| self.floor(time, length);
         let (first, count) = match is_cumulative {
             true => {
@@ -154,7 +157,10 @@ impl AssignWindows {
             rows = rows.take(&places);
         }
         let ends = Int64Array::from(ends);
-        let last_millis: Int64Array = ends.unary(|end| end - 1);
+        let last_millis: Int64Array = match &self.windows.zone {
+            None => ends.unary(|end| end - 1),
+            Some(zone) => ends.unary(|end| zone.last_instant_until(end - 1)),
+        };
         rows.columns.push(Arc::new(Int64Array::from(starts)));
         rows.columns.push(Arc::new(ends));
         rows.columns.push(Arc::new(last_millis));
@@ -176,7 +182,7 @@ mod tests {
     #[test]
     fn a_time_is_in_all_windows_that_contain_it() {
         let check = |(step, size, offset, is_cumulative), time, want: &[(i64, i64)]| {
-            let windows = Windows { step, size, offset, is_cumulative };
+            let windows = Windows { step, size, offset, is_cumulative, zone: None };
             assert_eq!(windows.at(time).collect::<Vec<_>>(), want, "{windows:?} {time}");
         };
         check((10, 10, 0, false), 9, &[(0, 10)]);

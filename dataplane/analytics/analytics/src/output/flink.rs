@@ -1,4 +1,4 @@
-//! Writes rows as Flink's formats `json`, `csv`, `raw` and `debezium-json` do.
+//! Writes rows as Flink's formats `json`, `csv`, `raw`, `avro` and `debezium-json` do.
 
 use std::io::Write;
 
@@ -132,6 +132,10 @@ impl TableWriter {
                     out.extend_from_slice(start.as_bytes());
                     writer.write_object(&self.members, row, &mut out);
                     out.extend_from_slice(end.as_bytes());
+                }
+                _ if let Some(schema) = &self.options.avro => {
+                    let values = rows.columns.iter().map(|values| scalar(values, row));
+                    schema.write(&values.collect::<Vec<Scalar>>(), &mut out);
                 }
                 _ if self.options.is_raw => match scalar(&rows.columns[0], row) {
                     Scalar::Text(text) => out.extend(text.into_bytes()),

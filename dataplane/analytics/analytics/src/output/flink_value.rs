@@ -104,7 +104,9 @@ impl ValueFormat<'_> {
             (Scalar::Decimal(digits), Type::Decimal { scale, .. }) => {
                 return self.write_decimal(*digits, *scale, out);
             }
-            (Scalar::Long(millis), Type::Timestamp) => return self.write_time(*millis, form, out),
+            (Scalar::Long(millis), Type::Timestamp | Type::Instant(_)) => {
+                return self.write_time(*millis, form, out);
+            }
             (Scalar::Bytes(bytes), Type::Array(element)) => {
                 // Decimals in an array have exponents, as in JSON.
                 let options = FormatOptions { has_exponents: Some(true), ..self.options.clone() };

@@ -72,6 +72,7 @@ impl Application {
             Plan::Hotspots { .. } => "find the dense regions among the last rows".to_owned(),
             Plan::InOrder { .. } => "put rows in the order of their event time".to_owned(),
             Plan::Windows { .. } => "find the windows of rows".to_owned(),
+            Plan::Shift { .. } => "convert between instants and local times".to_owned(),
             Plan::GroupWindows { settings, .. } => format!(
                 "group by {} until the watermark passes the window, {}",
                 count(settings.keys.len(), "key"),

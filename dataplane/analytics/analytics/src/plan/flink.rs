@@ -5,6 +5,7 @@
 
 mod aggregate;
 mod arithmetic;
+mod avro;
 mod calendar;
 mod call;
 mod cast;
@@ -14,8 +15,10 @@ mod function;
 mod grouping_sets;
 mod join;
 mod json;
+mod local_time;
 mod operator;
 mod options;
+mod over;
 mod pattern;
 mod select;
 mod semi_join;
@@ -157,12 +160,15 @@ fn plan_here(code: &str, tables: Vec<Relation>, now: i64) -> Result<FlinkApplica
     let mut catalog = Catalog {
         fits_texts: settings.fits_texts,
         ttl_millis: settings.ttl_millis,
+        zone: settings.zone.clone(),
         warnings: RefCell::new(notes),
         ..Catalog::new(Dialect::Flink, relations, table_places.clone(), now)
     };
     for (table, relation, idle_millis) in &read {
-        let settings =
-            Settings { idle_millis: idle_millis.unwrap_or(settings.idle_millis), ..settings };
+        let settings = Settings {
+            idle_millis: idle_millis.unwrap_or(settings.idle_millis),
+            ..settings.clone()
+        };
         let scan = catalog.scan_of(table, relation, &settings)?;
         catalog.scans.push(scan);
     }
@@ -174,6 +180,9 @@ fn plan_here(code: &str, tables: Vec<Relation>, now: i64) -> Result<FlinkApplica
         // The tables that are written come last, in the order of the sinks.
         let (at, place) = (own[0].target, inserts[0].target.span);
         let (sink, key) = (&mut sinks[at - first_own], primary_keys[at - first_own].clone());
+        if let Some(schema) = &sink.writer.options.avro {
+            own.iter_mut().for_each(|pump| avro::require_parts(schema, pump));
+        }
         changes::connect(sink, &mut catalog.relations[at], &mut own, key)
             .map_err(|error| error.at(place))?;
         pumps.extend(own);
@@ -197,6 +206,7 @@ impl Catalog {
         let mut errors = Vec::new();
         for mode in [TimeMode::Event, TimeMode::EventWithArrival, TimeMode::Arrival] {
             self.time_mode.set(mode);
+            self.has_local_windows.set(None);
             match self.pumps_in_mode(inserts, first_own) {
                 Err(error) if error.depends_on_time_mode() => errors.push(error),
                 outcome => return outcome,

@@ -53,8 +53,19 @@ pub(super) fn argument(value: Expression, wanted: ArgumentKind) -> Result<Expres
             Err(SqlError::new(format!("{name} is needed, not a value of type {kind}")))
         }
         (true, _) if wanted == ArgumentKind::Double => Ok(convert(value, &to)),
+        (true, _) if wanted == ArgumentKind::Time => Ok(local(value)),
         (true, _) => Ok(value),
     }
+}
+
+/// The local time of an instant. Other values stay.
+pub(super) fn local(value: Expression) -> Expression {
+    if value.kind.zone().is_some() { cast(value, &Type::Timestamp) } else { value }
+}
+
+/// As [`argument`] for a time, but an instant stays one.
+pub(super) fn time_or_instant(value: Expression) -> Result<Expression, SqlError> {
+    if value.kind.zone().is_some() { Ok(value) } else { argument(value, ArgumentKind::Time) }
 }
 
 /// The largest number of parts of an expression after its functions are replaced by their bodies.
@@ -316,7 +327,7 @@ pub(super) fn longer(one: &Type, other: &Type) -> u32 {
 }
 
 pub(super) fn is_time(kind: &Type) -> bool {
-    matches!(kind, Type::Date | Type::Time | Type::Timestamp)
+    matches!(kind, Type::Date | Type::Time) || kind.is_timestamp()
 }
 
 pub(super) fn arithmetic(
@@ -476,6 +487,7 @@ pub(super) fn unit_literal(unit: Unit) -> Expression {
 }
 
 pub(super) fn extract(unit: Unit, value: Expression) -> Result<Expression, SqlError> {
+    let value = local(value);
     let first = match value.kind {
         Type::Interval { first, .. } => Some(first),
         ref time if is_time(time) => None,

@@ -9,6 +9,7 @@ use crate::operator::hotspots::HotspotSettings;
 use crate::operator::in_order::LateRows;
 use crate::operator::items::ItemsResult;
 use crate::operator::join::{JoinResults, JoinSide};
+use crate::operator::local_time::TimeShift;
 use crate::operator::number::Numbering;
 use crate::operator::over::{Frame, WindowCall};
 use crate::operator::pattern::RowPattern;
@@ -133,6 +134,10 @@ pub(crate) enum Plan {
         /// The columns that the next operator reads, if they are known.
         needed: Option<Vec<usize>>,
     },
+    Shift {
+        input: Box<Plan>,
+        shift: TimeShift,
+    },
     GroupWindows {
         input: Box<Plan>,
         settings: WindowGroups,
@@ -198,6 +203,7 @@ impl Plan {
             | Plan::HoldBack { input, .. }
             | Plan::InOrder { input, .. }
             | Plan::Windows { input, .. }
+            | Plan::Shift { input, .. }
             | Plan::GroupWindows { input, .. }
             | Plan::Sessions { input, .. }
             | Plan::Matches { input, .. }

@@ -4,10 +4,13 @@ use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
+use arrow_schema::SortOptions;
 use sqlparser::ast::Expr;
+use sqlparser::tokenizer::Span;
 
 use super::bind::Binder;
 use super::exact::ExactOperations;
+use super::literal::boolean_literal;
 use super::scope::ScopeMember;
 use super::select::Planned;
 use super::{Application, Catalog, Plan, PlannedPump};
@@ -18,7 +21,7 @@ use crate::query::member::{Member, UniqueNames};
 use crate::query::stream::{QueryMode, QueryStream};
 use crate::relation::{Column, Relation};
 use crate::rows::Scalar;
-use crate::sql::{Dialect, Item, SingleQuery};
+use crate::sql::{Dialect, Item, Query, SingleQuery};
 use crate::types::Type;
 
 /// The stream with the results of a single query.
@@ -35,6 +38,10 @@ pub(crate) struct QueryPlan {
     pub(crate) used_members: Vec<Vec<bool>>,
     pub(crate) exact_operations: ExactOperations,
     pub(crate) has_row_times: bool,
+    /// The number of columns that are shown.
+    pub(crate) width: usize,
+    /// The order of the rows, if they update a table. Its keys follow the other columns, and the last one is for retractions.
+    pub(crate) table_order: Option<Vec<(Expression, SortOptions)>>,
 }
 
 /// The part of the catalog that only single queries have.
@@ -43,6 +50,10 @@ pub(super) struct QueryContext {
     pub(super) is_bounded: bool,
     /// True if an operator returns its rows only at the end of the input.
     pub(super) waits_for_end: Cell<bool>,
+    /// The place of the outermost `SELECT`, if its groups can update a table.
+    pub(super) updating_select: Option<Span>,
+    /// The values by which the rows of that table are sorted, if there is one.
+    pub(super) table_order: RefCell<Option<Vec<(Expression, SortOptions)>>>,
     /// The members of each relation, which are its first columns.
     members: Vec<Vec<Member>>,
     /// The relation and its members for each time that FROM names it.
@@ -66,8 +77,16 @@ pub(crate) fn plan_query(
     }
     let count = streams.len();
     let relations = streams.iter().map(relation).collect();
+    let updating_select = match &written.query {
+        Query::Select(select) if mode == QueryMode::Continuous => Some(select.span),
+        _ => None,
+    };
     let catalog = Catalog {
-        single: QueryContext { named: Rc::clone(named), ..QueryContext::new(streams, mode) },
+        single: QueryContext {
+            named: Rc::clone(named),
+            updating_select,
+            ..QueryContext::new(streams, mode)
+        },
         ..Catalog::new(Dialect::Interactive, relations, count..count, now)
     };
     let Planned { mut plan, columns, .. } = catalog.query(&written.query)?;
@@ -95,13 +114,23 @@ pub(crate) fn plan_query(
         plan = Plan::Project { input: Box::new(plan), columns: values, time: None };
     }
     let Catalog { dialect, mut relations, tables, warnings, single, .. } = catalog;
-    relations.push(result(columns, written.has_quotes));
+    let (width, table_order) = (columns.len(), single.table_order.take());
+    let mut result = result(columns, written.has_quotes);
+    if let Some(order) = &table_order {
+        let kinds = order.iter().map(|(key, _)| key.kind.clone()).chain([Type::Boolean]);
+        result
+            .columns
+            .extend(kinds.map(|kind| Column { is_hidden: true, ..Column::new("", kind) }));
+    }
+    relations.push(result);
     let pumps = vec![PlannedPump { name: RESULT.to_owned(), target: count, plan, changes: None }];
     Ok(QueryPlan {
         application: Application { dialect, relations, tables, pumps, warnings: warnings.take() },
         used_members: (0..count).map(|at| single.used_members(at)).collect::<Result<_, _>>()?,
         exact_operations: single.exact.take(),
-        has_row_times: !single.waits_for_end.get(),
+        has_row_times: !single.waits_for_end.get() && table_order.is_none(),
+        width,
+        table_order,
     })
 }
 
@@ -210,6 +239,28 @@ impl Binder<'_> {
 }
 
 impl Catalog {
+    /// Adds to the values of a table that updates those for its order, and the column for retractions, which is at `width`.
+    pub(super) fn add_table_order(
+        &self,
+        values: &mut Vec<Expression>,
+        mut order: Vec<(Expression, SortOptions)>,
+        group_keys: &[Expression],
+        width: usize,
+    ) {
+        let keys = Expression::columns(group_keys.iter().map(|key| &key.kind));
+        order.extend(
+            keys.into_iter()
+                .map(|key| (key, SortOptions { descending: false, nulls_first: false })),
+        );
+        // A query without keys has one row.
+        order.push((boolean_literal(true), SortOptions::default()));
+        for (key, _) in &mut order {
+            values.push(std::mem::replace(key, Expression::column(values.len(), key.kind.clone())));
+        }
+        values.push(Expression::column(width, Type::Boolean));
+        self.single.table_order.replace(Some(order));
+    }
+
     /// Advice for a query that needs the end of its input.
     pub(super) fn hint_of_window(&self, hint: &str) -> String {
         match self.dialect {

@@ -92,6 +92,7 @@ impl Plan {
             Plan::Watermark { .. }
             | Plan::HoldBack { .. }
             | Plan::InOrder { .. }
+            | Plan::Shift { .. }
             | Plan::GroupWindows { .. }
             | Plan::Sessions { .. }
             | Plan::Matches { .. }

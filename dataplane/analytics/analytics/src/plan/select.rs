@@ -7,13 +7,13 @@ use sqlparser::ast::{Expr, Ident, OrderByExpr, OrderBySort, Value, ValueWithSpan
 
 use super::bind::{Binder, start};
 use super::flink::check_no_changes;
+use super::group::{group, of_time};
 use super::monotonic::is_monotonic;
 use super::operation::convert;
 use super::scope::{ColumnRole, Scope, ScopeColumn, ScopeMember};
 use super::{Catalog, Plan};
 use crate::error::{SqlError, count};
 use crate::expression::{Expression, Node};
-use crate::operator::window;
 use crate::relation::Column;
 use crate::rows::Scalar;
 use crate::sql::{Dialect, Grouping, Item, Query, Select};
@@ -155,13 +155,15 @@ impl Catalog {
             })
             .collect();
 
+        let mut table = None;
         if is_grouped {
             if !binder.windows.is_empty() {
                 return Err(SqlError::new("GROUP BY and OVER cannot be in the same SELECT")
                     .at(select.span)
                     .hint("Group the rows in a subquery"));
             }
-            let (keys, grouped) = group(plan, select, &mut binder)?;
+            let (keys, grouped) = group(plan, select, &mut binder, time.is_none() && !is_subquery)?;
+            let is_updating = matches!(grouped, Plan::RunningGroups { .. });
             width = keys.len() + binder.aggregates.len();
             plan = grouped;
             let change = |value: &Expression| grouped_value(value, &keys, &scope);
@@ -178,11 +180,12 @@ impl Catalog {
             for (key, _) in &mut order {
                 // All groups of a window are returned at the same time, which stands for the key of the window.
                 *key = match change(key) {
-                    Ok(key) if sorts_all => key,
+                    Ok(key) if sorts_all || is_updating => key,
                     _ if is_monotonic(key, &scope) => Expression::rowtime(),
                     changed => changed?,
                 };
             }
+            table = is_updating.then(|| (std::mem::take(&mut order), keys));
             if let (true, Some(time)) = (order.is_empty(), &time) {
                 // The groups of a window are in the order of their keys, but a new time must not decrease.
                 order.push((time.clone(), SortOptions::default()));
@@ -234,7 +237,10 @@ impl Catalog {
         // Sorted rows have the time at which they are returned.
         let keeps_time = !is_grouped && time.is_none() && select.order_by.is_empty();
         let names: Vec<_> = items.iter().map(|it| (it.name.clone(), it.member.clone())).collect();
-        let columns = items.into_iter().map(|item| item.value).collect();
+        let mut columns = items.into_iter().map(|item| item.value).collect();
+        if let Some((order, keys)) = table {
+            self.add_table_order(&mut columns, order, &keys, width);
+        }
         plan = Plan::Project { input: Box::new(plan), columns, time };
         if select.is_distinct {
             // ROWTIME itself differs between rows that count as equal.
@@ -281,13 +287,6 @@ fn whole_input() -> Expression {
 /// True for the time of the row itself.
 fn of_rowtime(value: &Expression) -> bool {
     matches!(value.node, Node::Rowtime | Node::OutputTime)
-}
-
-/// True if the value depends on the time of the row, and on nothing else.
-fn of_time(value: &Expression) -> bool {
-    value.any(&mut |node| matches!(node, Node::Rowtime | Node::OutputTime))
-        && !value
-            .any(&mut |node| matches!(node, Node::Column(_) | Node::Aggregate(_) | Node::Window(_)))
 }
 
 /// Binds the select list. An item `AS ROWTIME` is not a column, but the time of the row.
@@ -411,73 +410,6 @@ fn order(
         Ok((value, SortOptions { descending, nulls_first }))
     };
     written.iter().map(key).collect()
-}
-
-/// Plans GROUP BY or WINDOWED BY STAGGER. Returns the keys, and the plan whose rows have the keys and the aggregates.
-fn group(
-    input: Plan,
-    select: &Select,
-    binder: &mut Binder<'_>,
-) -> Result<(Vec<Expression>, Plan), SqlError> {
-    let input = Box::new(input);
-    let mut bind_all = |keys: &[Expr]| {
-        keys.iter()
-            .map(|key| Ok(binder.group_key(key, &select.items)?.with_input_time()))
-            .collect::<Result<Vec<Expression>, SqlError>>()
-    };
-    match &select.grouping {
-        Grouping::Stagger { keys, length } => {
-            let keys = bind_all(keys)?;
-            let Node::Literal(Scalar::Long(length @ 1..)) = binder.bind(length)?.node else {
-                return Err(SqlError::new("a stagger window needs a positive interval")
-                    .at(start(length))
-                    .hint("Write RANGE INTERVAL '1' MINUTE"));
-            };
-            let calls = binder.aggregates.clone();
-            Ok((keys.clone(), Plan::Stagger { input, keys, length, calls }))
-        }
-        grouping => {
-            let written: &[Expr] = match grouping {
-                Grouping::Keys(keys) => keys,
-                _ => &[],
-            };
-            let keys = bind_all(written)?;
-            // The shortest window ends the groups.
-            let length =
-                |at: &usize| window::length(&keys[*at], binder.catalog.now).unwrap_or(i64::MAX);
-            let time_columns = (0..keys.len()).filter(|at| is_monotonic(&keys[*at], binder.scope));
-            let time_column = time_columns.min_by_key(length);
-            let calls = binder.aggregates.clone();
-            if time_column.is_none() && binder.catalog.single.is_bounded {
-                binder.catalog.single.waits_for_end.set(true);
-                return Ok((keys.clone(), Plan::GroupAll { input, keys, calls }));
-            }
-            let time_column = time_column.ok_or_else(|| {
-                let span = written.first().map_or(select.span, start);
-                SqlError::new("the groups would never end, because no key is monotonic in time")
-                    .at(span)
-                    .hint(binder.catalog.hint_of_window(match binder.scope.sources.len() {
-                        1 => "Add a time key to GROUP BY: STEP(stream.ROWTIME BY INTERVAL '60' SECOND)",
-                        // The rows of each source have their own times.
-                        _ => "After a join, group by the time of the pair, without the name of a source: STEP(ROWTIME BY INTERVAL '60' SECOND)",
-                    }))
-            })?;
-            let is_other_time = |(at, key): &(usize, &Expression)| {
-                let names_rowtime = written[*at].to_string().to_uppercase().contains("ROWTIME");
-                names_rowtime
-                    && of_time(key)
-                    && keys.iter().position(|first| first == *key) == Some(*at)
-            };
-            if 1 < keys.iter().enumerate().filter(is_other_time).count() {
-                return Err(SqlError::new("GROUP BY can have one expression of ROWTIME")
-                    .at(select.span)
-                    .hint(
-                        "Other times, such as APPROXIMATE_ARRIVAL_TIME, can be additional keys",
-                    ));
-            }
-            Ok((keys.clone(), Plan::Group { input, keys, time_column, calls }))
-        }
-    }
 }
 
 /// Explains why a condition cannot use the name of an item.

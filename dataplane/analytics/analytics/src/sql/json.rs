@@ -43,10 +43,12 @@ impl JsonClause {
 /// Reads the call of a JSON function, if one is next.
 pub(super) fn parse_json_call(parser: &mut Parser<'_>) -> Option<Result<Expr, ParserError>> {
     type Parse = fn(&mut Parser<'_>) -> Result<Vec<Expr>, ParserError>;
-    let functions: [(&str, Parse); 5] = [
+    let functions: [(&str, Parse); 7] = [
         ("JSON_VALUE", lookup),
         ("JSON_QUERY", lookup),
         ("JSON_EXISTS", lookup),
+        ("JSON_ARRAYAGG", |parser| elements(parser, |parser| Ok(vec![parser.parse_expr()?]))),
+        ("JSON_OBJECTAGG", |parser| elements(parser, member)),
         ("JSON_OBJECT", |parser| elements(parser, member)),
         ("JSON_ARRAY", |parser| elements(parser, |parser| Ok(vec![parser.parse_expr()?]))),
     ];
@@ -138,10 +140,11 @@ fn elements(
 /// `[KEY] 'name' VALUE value` or `'name': value`
 fn member(parser: &mut Parser<'_>) -> Result<Vec<Expr>, ParserError> {
     take_words(parser, &["KEY"]);
-    let Token::SingleQuotedString(_) = parser.peek_token_ref().token else {
-        return parser.expected("the name of a member in single quotes", parser.peek_token());
+    // The parser would take the colon after a text for an operator.
+    let name = match parser.peek_tokens_ref().map(|it| &it.token) {
+        [Token::SingleQuotedString(_), Token::Colon] => Expr::Value(parser.parse_value()?),
+        _ => parser.parse_expr()?,
     };
-    let name = Expr::Value(parser.parse_value()?);
     if !take_words(parser, &["VALUE"]) && !parser.consume_token(&Token::Colon) {
         return parser.expected("VALUE", parser.peek_token());
     }

@@ -13,17 +13,18 @@ use super::syntax::{function, is_word, take_words};
 /// The deepest nesting of types.
 const DEPTH_MAX: usize = 32;
 
-/// Reads any type. A `ROW` becomes the library's `STRUCT`, in which a field with `NOT NULL` has options.
+/// Reads any type. A `ROW` becomes the library's `STRUCT`, in which a field with `NOT NULL` has options. Other parts without
+/// `NOT NULL` are `Nullable`.
 pub(super) fn parse_type(parser: &mut Parser<'_>) -> Result<DataType, ParserError> {
     nested_type(parser, 0)
 }
 
 fn nested_type(parser: &mut Parser<'_>, mut depth: usize) -> Result<DataType, ParserError> {
     let array = |element| DataType::Array(ArrayElemTypeDef::AngleBracket(Box::new(element)));
+    let nullable = |kind| DataType::Nullable(Box::new(kind));
     let part = |parser: &mut Parser<'_>| {
         let kind = nested_type(parser, depth + 1)?;
-        take_is_required(parser);
-        Ok::<_, ParserError>(kind)
+        Ok::<_, ParserError>(if take_is_required(parser) { kind } else { nullable(kind) })
     };
     if DEPTH_MAX < depth {
         return Err(ParserError::RecursionLimitExceeded);
@@ -40,7 +41,7 @@ fn nested_type(parser: &mut Parser<'_>, mut depth: usize) -> Result<DataType, Pa
         // As in Flink's formats, a multiset is a map from its elements to their counts.
         DataType::Map(
             Box::new(enclosed(parser, part)?),
-            Box::new(DataType::Int(None)),
+            Box::new(nullable(DataType::Int(None))),
             MapBracketKind::AngleBrackets,
         )
     } else if take_words(parser, &["ROW"]) {
@@ -62,7 +63,7 @@ fn nested_type(parser: &mut Parser<'_>, mut depth: usize) -> Result<DataType, Pa
         parser.parse_data_type()?
     };
     while depth < DEPTH_MAX && take_words(parser, &["ARRAY"]) {
-        (kind, depth) = (array(kind), depth + 1);
+        (kind, depth) = (array(nullable(kind)), depth + 1);
     }
     Ok(kind)
 }

@@ -3,8 +3,11 @@
 
 use model::calendar::days_in_month;
 
-use super::pattern::{DAYS, MONTHS, Pattern, PatternPart, field, take_number, take_zone};
+use super::pattern::{
+    DAYS, MONTHS, Pattern, PatternPart, field, take_number, take_zone, write_parts,
+};
 use super::{DAY_MILLIS, Parts, time_of_day};
+use crate::zone::Zone;
 
 const LETTERS: &str = "GyuYMLdDEecFwWQqahHkKmsSnANXxZz";
 const QUARTERS: [&str; 4] = ["1st quarter", "2nd quarter", "3rd quarter", "4th quarter"];
@@ -29,18 +32,9 @@ impl Formatter {
             .any(|it| matches!(it, PatternPart::Field(letter, _) if letters.contains(*letter)))
     }
 
-    pub(crate) fn write(&self, millis: i64) -> String {
-        let (parts, mut out) = (Parts::of(millis), String::new());
-        for part in &self.0 {
-            match part {
-                PatternPart::Text(text) => out.push_str(text),
-                PatternPart::Field(letter, count) => {
-                    out += &written(&parts, millis, *letter, *count)
-                }
-                PatternPart::OptionalStart | PatternPart::OptionalEnd => {}
-            }
-        }
-        out
+    /// As [`Pattern::write_in`].
+    pub(crate) fn write_in(&self, instant: i64, zone: Option<&Zone>) -> String {
+        write_parts(&self.0, instant, zone, written)
     }
 
     /// Reads a time. Returns `None` if the text does not match. As in Flink, a time zone in the text has no effect.

@@ -6,6 +6,7 @@ use model::calendar::{date_of, days_before};
 use model::date_pattern::{Token, tokens};
 
 use super::{DAY_MILLIS, Parts};
+use crate::zone::Zone;
 
 pub(super) const MONTHS: [&str; 12] = [
     "January",
@@ -160,19 +161,54 @@ impl Pattern {
         Some((millis.checked_sub(zone_millis)?, is_valid))
     }
 
+    pub(crate) fn has_zone(&self) -> bool {
+        self.0.iter().any(|part| matches!(part, PatternPart::Field('z' | 'Z' | 'X', _)))
+    }
+
     pub(crate) fn write(&self, millis: i64) -> String {
-        let parts = Parts::of(millis);
-        let mut out = String::new();
-        for part in &self.0 {
-            match part {
-                PatternPart::Text(text) => out.push_str(text),
-                PatternPart::Field(letter, count) => {
-                    out.push_str(&field(&parts, millis, *letter, *count))
-                }
-                PatternPart::OptionalStart | PatternPart::OptionalEnd => {}
+        self.write_in(millis, None)
+    }
+
+    /// Writes an instant as clocks in a zone show it. `None` is UTC.
+    pub(crate) fn write_in(&self, instant: i64, zone: Option<&Zone>) -> String {
+        write_parts(&self.0, instant, zone, field)
+    }
+}
+
+pub(super) fn write_parts(
+    pattern: &[PatternPart],
+    instant: i64,
+    zone: Option<&Zone>,
+    field: fn(&Parts, i64, char, usize) -> String,
+) -> String {
+    let millis = zone.map_or(instant, |zone| zone.local(instant));
+    let (parts, mut out) = (Parts::of(millis), String::new());
+    for part in pattern {
+        match (part, zone) {
+            (PatternPart::Text(text), _) => out.push_str(text),
+            (PatternPart::Field(letter @ ('z' | 'Z' | 'X' | 'x'), count), Some(zone)) => {
+                out += &zone_field(zone, instant, *letter, *count);
             }
+            (PatternPart::Field(letter, count), _) => {
+                out += &field(&parts, millis, *letter, *count)
+            }
+            (PatternPart::OptionalStart | PatternPart::OptionalEnd, _) => {}
         }
-        out
+    }
+    out
+}
+
+fn zone_field(zone: &Zone, instant: i64, letter: char, count: usize) -> String {
+    let offset = zone.offset(instant) / 60_000;
+    let (sign, hours, minutes) =
+        (if offset < 0 { '-' } else { '+' }, offset.abs() / 60, offset.abs() % 60);
+    let with_colon = format!("{sign}{hours:02}:{minutes:02}");
+    match (letter, count) {
+        ('X', _) if offset == 0 => "Z".to_owned(),
+        ('z', _) => zone.abbreviation(instant).unwrap_or_else(|| format!("GMT{with_colon}")),
+        ('X' | 'x', 1) if minutes == 0 => format!("{sign}{hours:02}"),
+        ('X' | 'x', 3 | 5) | ('Z', 5) => with_colon,
+        _ => format!("{sign}{hours:02}{minutes:02}"),
     }
 }
 

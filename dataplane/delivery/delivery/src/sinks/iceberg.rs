@@ -59,6 +59,7 @@ use self::table_store::TableStores;
 use crate::catalogs::iceberg::{CatalogError, IcebergCatalog, InvalidRegion, LoadedTable};
 use crate::destination::{Batch, BatchOutcome, Failure, Sink, StreamIdentity, TableName};
 use crate::setup_error::SetupError;
+use crate::sinks::changelog::Change;
 use crate::sinks::position::RecordPosition;
 
 /// The largest number of tables in one batch.
@@ -78,6 +79,7 @@ pub(crate) struct IcebergSink {
     creates: bool,
     evolves: bool,
     appends_only: bool,
+    is_changelog: bool,
     identity: StreamIdentity,
     clock: Arc<dyn Clock>,
     /// A lock for each table. Concurrent commits to the same table would conflict, so this process makes one at
@@ -123,6 +125,23 @@ enum TableDeliveryError {
 struct Route {
     table: Arc<TableName>,
     operation: TableOperation,
+}
+
+/// Replaces each change event by its row, and gives its route the operation.
+fn rows_of_changes(batch: &Batch, routes: &mut [Result<Route, Failure>]) -> Batch {
+    let mut rows = batch.clone();
+    for (record, route) in rows.records.iter_mut().zip(routes) {
+        let Ok(Route { table, operation }) = route else { continue };
+        match Change::parse(&record.data) {
+            Ok(Change { row, is_delete }) => {
+                *operation =
+                    if is_delete { TableOperation::Delete } else { TableOperation::Update };
+                record.data = row;
+            }
+            Err(why) => *route = Err(Failure::new("Iceberg.MalformedData", why).of_table(table)),
+        }
+    }
+    rows
 }
 
 /// The records of a batch for one table.
@@ -179,6 +198,7 @@ impl IcebergSink {
             creates: settings.table_creation,
             evolves: settings.schema_evolution,
             appends_only: settings.append_only,
+            is_changelog: settings.is_changelog,
             identity: identity.clone(),
             clock,
             commits: Mutex::default(),
@@ -197,13 +217,15 @@ impl IcebergSink {
 
     async fn attempt(&self, batch: &Batch) -> BatchOutcome {
         let mut attempt = BatchOutcome::default();
-        let routes = match self.route(batch).await {
+        let mut routes = match self.route(batch).await {
             Ok(routes) => routes,
             Err(error) => {
                 let failure = Failure::new("Iceberg.InternalError", &one_line(&error));
                 return BatchOutcome::retry_all(batch.records.len(), &failure);
             }
         };
+        let rows = self.is_changelog.then(|| rows_of_changes(batch, &mut routes));
+        let batch = rows.as_ref().unwrap_or(batch);
         let mut by_table: BTreeMap<Arc<TableName>, Vec<usize>> = BTreeMap::new();
         let mut operations = vec![TableOperation::Insert; batch.records.len()];
         for (index, route) in routes.into_iter().enumerate() {

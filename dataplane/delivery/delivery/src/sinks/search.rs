@@ -1,14 +1,15 @@
 //! The `elasticsearch` and `opensearch` destinations, which receive bulk requests.
 //!
 //! The id of a document is derived from the origin of its record, so a record that is delivered twice is
-//! stored once.
+//! stored once. With `changelog`, the id has the keys of a row instead.
 
 mod address;
 mod credentials;
+mod document;
 mod request;
 mod response;
 
-use std::collections::VecDeque;
+use std::collections::{HashMap, VecDeque};
 use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -25,6 +26,7 @@ use resource_rules::delivery::{SearchAuthentication, SearchEngine, SearchSetting
 
 use self::address::DocumentAddress;
 use self::credentials::Credentials;
+use self::document::{Document, keep_last_changes};
 use self::request::Operation;
 use self::response::{BulkOutcome, DocumentOutcome};
 use crate::destination::{Batch, BatchOutcome, Failure, Sink};
@@ -86,32 +88,39 @@ impl SearchSink {
         }
     }
 
-    /// The index and the id of a record's document.
+    /// The index and the id of a record's document. `id` is that of a changed row.
     #[must_use]
-    pub(super) fn document_address(&self, record: &DeliveryRecord) -> DocumentAddress {
+    pub(super) fn document_address(
+        &self,
+        record: &DeliveryRecord,
+        id: Option<String>,
+    ) -> DocumentAddress {
         let mut address = address::document_address(&self.settings, &self.stream, record);
         address.id.take_if(|_| self.omits_ids.load(Ordering::Relaxed));
-        address
+        DocumentAddress { id: id.or(address.id), ..address }
     }
 
     async fn attempt(&self, batch: &Batch) -> BatchOutcome {
         let mut attempt = BatchOutcome::default();
-        let mut waiting = VecDeque::new();
+        let mut documents = Vec::new();
         for (at, record) in batch.records.iter().enumerate() {
-            match request::check(&record.data) {
-                Ok(()) => waiting.push_back(at),
+            match Document::of(&record.data, self.settings.changelog_keys.as_deref()) {
+                Ok(document) => documents.push((at, document)),
                 Err(failure) => attempt.refused.push((at, failure)),
             }
         }
+        keep_last_changes(&mut documents);
+        let mut waiting: VecDeque<usize> = documents.iter().map(|(at, _)| *at).collect();
+        let documents: HashMap<usize, Document> = documents.into_iter().collect();
         while !waiting.is_empty() {
             let operation = self.operation();
             let has_ids = !self.omits_ids.load(Ordering::Relaxed);
             let bytes_max = self.body_bytes_max.load(Ordering::Relaxed);
-            let documents = waiting.iter().map(|at| {
-                let record = &batch.records[*at];
-                (self.document_address(record), record.data.as_ref())
+            let actions = waiting.iter().map(|at| {
+                let Document { id, source } = &documents[at];
+                (self.document_address(&batch.records[*at], id.clone()), source.as_deref())
             });
-            let (body, count) = request::body(operation, bytes_max, documents);
+            let (body, count) = request::body(operation, bytes_max, actions);
             let body_bytes = body.len();
             let part: Vec<usize> = waiting.drain(..count).collect();
             match self.send_bulk(body, operation, part.len()).await {
@@ -150,6 +159,12 @@ impl SearchSink {
             match outcome {
                 DocumentOutcome::Done => {}
                 DocumentOutcome::Retry(failure) => attempt.retry.push((at, failure)),
+                DocumentOutcome::NeedsCreate | DocumentOutcome::IdRefused(_)
+                    if self.settings.changelog_keys.is_some() =>
+                {
+                    let why = "The index is a data stream or refuses ids, so it can only append. changelog needs a plain index.";
+                    attempt.retry.push((at, Failure::new("OS.ServiceException", why)));
+                }
                 DocumentOutcome::NeedsCreate => {
                     self.creates.store(true, Ordering::Relaxed);
                     again.push(at);
@@ -213,7 +228,8 @@ impl Sink for SearchSink {
     }
 
     fn document(&self, record: &DeliveryRecord, _: &Failure, about: RefusedRecord<'_>) -> Vec<u8> {
-        let address = self.document_address(record);
+        let document = Document::of(&record.data, self.settings.changelog_keys.as_deref());
+        let address = self.document_address(record, document.ok().and_then(|it| it.id));
         let authentication = &self.settings.authentication;
         let refusal = Refusal::Search {
             engine: self.settings.engine,

@@ -91,6 +91,8 @@ pub struct SearchSettings {
     pub index_name: String,
     pub index_rotation: IndexRotation,
     pub document_id: DocumentIdFormat,
+    /// The keys of rows, if the records are change events.
+    pub changelog_keys: Option<Vec<String>>,
     /// For Elasticsearch before version 7.
     pub type_name: Option<String>,
     pub authentication: Option<SearchAuthentication>,
@@ -186,6 +188,8 @@ pub struct IcebergSettings {
     pub store: Option<IcebergStoreSettings>,
     pub tables: Vec<IcebergTableSettings>,
     pub routing: IcebergRoutingSettings,
+    /// True if the records are change events.
+    pub is_changelog: bool,
     /// True to refuse updates and deletes.
     pub append_only: bool,
     /// True to add columns for new keys in records, and to widen columns for larger numbers.
@@ -392,6 +396,7 @@ impl SearchSettings {
             index_name: search.index_name.clone(),
             index_rotation: search.index_rotation.unwrap_or_default(),
             document_id: search.document_id.unwrap_or_default(),
+            changelog_keys: search.changelog.and(search.unique_keys.clone()),
             type_name: search.type_name.clone(),
             authentication,
             tls: search.tls.as_ref().into(),
@@ -480,6 +485,7 @@ impl IcebergSettings {
             store: iceberg.s3.as_ref().map(Into::into),
             tables: iceberg.tables.iter().flatten().map(Into::into).collect(),
             routing: iceberg.routing.as_ref().map(Into::into).unwrap_or_default(),
+            is_changelog: iceberg.changelog.is_some(),
             append_only: iceberg.append_only.unwrap_or(false),
             schema_evolution: iceberg.schema_evolution.unwrap_or(false),
             table_creation: iceberg.table_creation.unwrap_or(false),

@@ -1,9 +1,9 @@
 //! The rules for destinations of delivery streams that concern several fields.
 
 use resources::delivery_stream::{
-    Buffering, DataLoadingOption, Destination, IcebergCatalog, IcebergDestination,
-    KafkaDestination, ObjectCompression, Objects, RedshiftDestination, SaslMechanism,
-    SearchDestination, SnowflakeDestination,
+    Buffering, DataLoadingOption, Destination, DocumentIdFormat, IcebergCatalog,
+    IcebergDestination, IndexRotation, KafkaDestination, ObjectCompression, Objects,
+    RedshiftDestination, SaslMechanism, SearchDestination, SnowflakeDestination,
 };
 
 use super::Refusals;
@@ -89,6 +89,32 @@ pub(super) fn check_catalog(path: &str, catalog: &IcebergCatalog, refusals: &mut
 }
 
 fn check_search(name: &str, search: &SearchDestination, refusals: &mut Refusals) {
+    let has_changes = search.changelog.is_some();
+    let has_keys = search.unique_keys.as_ref().is_some_and(|keys| !keys.is_empty());
+    for (is_wrong, field, what) in [
+        (
+            has_changes && !has_keys,
+            "uniqueKeys",
+            "is not set; changelog needs the members that identify a row",
+        ),
+        (
+            !has_changes && search.unique_keys.is_some(),
+            "uniqueKeys",
+            "has no effect without changelog; remove it, or set changelog",
+        ),
+        (
+            has_changes && search.index_rotation != Some(IndexRotation::NoRotation),
+            "indexRotation",
+            "must be NoRotation with changelog, because a change must find its document",
+        ),
+        (
+            has_changes && search.document_id == Some(DocumentIdFormat::NoDocumentId),
+            "documentId",
+            "is NO_DOCUMENT_ID, and changelog needs ids; remove it",
+        ),
+    ] {
+        refusals.refuse_if(is_wrong, &format!("spec.destination.{name}.{field}"), what);
+    }
     let Some(credentials) = &search.credentials else { return };
     let path = format!("spec.destination.{name}.credentials");
     let parts = [
@@ -182,6 +208,16 @@ fn check_iceberg(iceberg: &IcebergDestination, has_function: bool, refusals: &mu
     check_catalog(&format!("{PATH}.catalog"), &iceberg.catalog, refusals);
     let tables = iceberg.tables.as_deref().unwrap_or_default();
     let routing = iceberg.routing.as_ref();
+    let has_operation = routing.is_some_and(|routing| routing.operation.is_some());
+    for (is_set, field) in
+        [(has_operation, "routing.operation"), (iceberg.append_only == Some(true), "appendOnly")]
+    {
+        refusals.refuse_if(
+            is_set && iceberg.changelog.is_some(),
+            &format!("{PATH}.{field}"),
+            "does not fit changelog, whose events say whether to update or delete; remove it",
+        );
+    }
     // A function can return the table of each record.
     let routes_tables = has_function || routing.is_some_and(|routing| routing.table.is_some());
     if tables.len() != 1 && !routes_tables {

@@ -28,6 +28,16 @@ pub struct SearchDestination {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub document_id: Option<DocumentIdFormat>,
 
+    /// The format of records that update and delete documents. Each record is a new document when
+    /// not set.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub changelog: Option<ChangelogFormat>,
+
+    /// With changelog: the members of a row whose values are the id of its document.
+    #[schemars(length(min = 1, max = 100))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unique_keys: Option<Vec<String>>,
+
     /// The mapping type of the documents, for Elasticsearch before version 7. None when not set.
     #[schemars(length(min = 1, max = 100))]
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -40,6 +50,14 @@ pub struct SearchDestination {
     /// How the server's certificate is verified.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tls: Option<ClientTls>,
+}
+
+/// The format of change events. DebeziumJson: the JSON of Debezium, which is debezium-json in Flink
+/// SQL.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum ChangelogFormat {
+    /// The JSON of Debezium.
+    DebeziumJson,
 }
 
 /// How often a new index is started. The name of an index is indexName and the time in UTC:

@@ -247,6 +247,11 @@ pub struct IcebergDestination {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub routing: Option<IcebergRouting>,
 
+    /// The format of records that update and delete rows by their unique keys. Each record is a row
+    /// when not set.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub changelog: Option<super::ChangelogFormat>,
+
     /// True to accept inserts only and refuse updates and deletes. false when not set.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub append_only: Option<bool>,

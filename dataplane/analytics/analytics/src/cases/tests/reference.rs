@@ -109,7 +109,7 @@ fn the_pages_name_every_function() {
         "flink/pattern",
         "flink/time",
     ];
-    let refused = ["DENSE_RANK", "LEAD", "NTILE", "PREV", "RANK"];
+    let refused = ["CUME_DIST", "LEAD", "NTILE", "PERCENT_RANK", "PREV"];
     let no_functions = ["APPROXIMATE_ARRIVAL_TIME", "ROWTIME", "SQL_TSI_", "START"];
     check_names(FLINK_PAGE, &sources, &[&refused[..], &no_functions].concat());
 }

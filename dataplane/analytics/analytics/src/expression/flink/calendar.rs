@@ -1,20 +1,12 @@
 //! Weeks, months and time zones.
 
-use jiff::Timestamp;
-use jiff::tz::{Offset, TimeZone};
 use model::calendar::days_in_month;
 
 use super::strict_functions;
-use crate::expression::{Fault, quoted};
+use crate::expression::arguments::Arguments;
+use crate::expression::{Fault, Function, quoted};
 use crate::time::{DAY_MILLIS, Parts, time_of_day};
-
-/// Abbreviations that Java accepts, and that the time zone database lacks.
-const ABBREVIATIONS: [(&str, &str); 4] = [
-    ("CST", "America/Chicago"),
-    ("IST", "Asia/Kolkata"),
-    ("JST", "Asia/Tokyo"),
-    ("PST", "America/Los_Angeles"),
-];
+use crate::zone::Zone;
 
 strict_functions! {
     /// From 1 for Sunday.
@@ -47,12 +39,22 @@ strict_functions! {
     };
     /// The time on a clock in one zone, when a clock in another one shows `time`.
     CONVERT_TZ(time: longs, from: texts, to: texts) -> collect_longs {
-        let (from, to) = (find_zone(from)?, find_zone(to)?);
-        let local = Offset::UTC.to_datetime(Timestamp::from_millisecond(time).map_err(|_| out_of_range())?);
-        // In the hour that a change of the clocks repeats, Java takes the second one.
-        let instant = from.to_ambiguous_timestamp(local).later().map_err(|_| out_of_range())?;
-        Some(instant.as_millisecond() + 1_000 * i64::from(to.to_offset(instant).seconds()))
+        Some(find_zone(to)?.local(find_zone(from)?.later_instant(time)))
     };
+}
+
+/// `(local time, zone)`
+pub(crate) static LAST_INSTANT_UNTIL: Function = Function {
+    name: "LAST_INSTANT_UNTIL",
+    run: |arguments| {
+        let (times, zone) = (arguments.longs(0), zone_at(arguments, 1).ok_or_else(out_of_range)?);
+        arguments.collect_longs(|row| Ok(times.get(row).map(|it| zone.last_instant_until(it))))
+    },
+};
+
+/// The zone that the planner has named in an argument, if a call has so many.
+pub(super) fn zone_at(arguments: &Arguments<'_>, at: usize) -> Option<Zone> {
+    arguments.values.get(at).and_then(|_| Zone::find(arguments.texts(at).get(0)?))
 }
 
 fn out_of_range() -> Fault {
@@ -83,27 +85,10 @@ fn add_months(time: i64, months: i64) -> Result<i64, Fault> {
     Parts { day, ..first }.millis().ok_or_else(out_of_range)
 }
 
-/// Finds a zone by one of Java's names. Flink takes an unknown name for UTC, which hides mistakes.
-pub(crate) fn find_zone(name: &str) -> Result<TimeZone, Fault> {
-    let full =
-        ABBREVIATIONS.iter().find(|(short, _)| *short == name).map_or(name, |(_, full)| full);
-    let named = || TimeZone::get(full).ok().filter(|zone| zone.iana_name() == Some(full));
-    name.strip_prefix("GMT").and_then(fixed_zone).or_else(named).ok_or_else(|| {
-        Fault::new(format!(
-            "{} is not a time zone such as Europe/Berlin or GMT+08:00",
-            quoted(name)
-        ))
+/// Flink takes an unknown name for UTC, which hides mistakes.
+pub(crate) fn find_zone(name: &str) -> Result<Zone, Fault> {
+    Zone::find(name).ok_or_else(|| {
+        let name = quoted(name);
+        Fault::new(format!("{name} is not a time zone such as Europe/Berlin or GMT+08:00"))
     })
-}
-
-/// Reads `+8`, `+0800` or `-03:30`.
-fn fixed_zone(offset: &str) -> Option<TimeZone> {
-    let digits = offset.strip_prefix(['+', '-'])?;
-    let at_end = || digits.split_at_checked(digits.len().checked_sub(2).filter(|at| 0 < *at)?);
-    let (hours, minutes) = digits.split_once(':').or_else(at_end).unwrap_or((digits, "0"));
-    let (hours, minutes) = (hours.parse::<u8>().ok()?, minutes.parse::<u8>().ok()?);
-    let seconds =
-        (hours < 24 && minutes < 60).then(|| 3_600 * i32::from(hours) + 60 * i32::from(minutes))?;
-    let seconds = if offset.starts_with('-') { -seconds } else { seconds };
-    Offset::from_seconds(seconds).ok().map(TimeZone::fixed)
 }

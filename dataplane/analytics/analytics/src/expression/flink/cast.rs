@@ -25,6 +25,14 @@ pub(crate) fn cast(value: Scalar, from: &Type, to: &Type) -> Result<Scalar, Faul
         (Scalar::Bytes(bytes), to) if from.is_nested() => {
             text(nested_text(&bytes, from), to, Conversion::Assign)
         }
+        // These two are for the parts of nested values.
+        (Scalar::Long(instant), to) if let (Some(zone), None) = (from.zone(), to.zone()) => {
+            cast(Scalar::Long(zone.local(instant)), &Type::Timestamp, to)
+        }
+        (value, Type::Instant(zone)) if from != to => match cast(value, from, &Type::Timestamp)? {
+            Scalar::Long(time) => Ok(Scalar::Long(zone.instant(time))),
+            null => Ok(null),
+        },
         (Scalar::Boolean(value), to) if to.is_number() => number(Scalar::Long(value.into()), 0, to),
         (Scalar::Long(number), Type::Boolean) => Ok(Scalar::Boolean(number != 0)),
         (Scalar::Double(number), Type::Boolean) => Ok(Scalar::Boolean(number != 0.0)),

@@ -7,6 +7,8 @@ use crate::expression::text::limited;
 use crate::expression::{Fault, Function};
 use crate::nested::{append, decode, encode, encode_map, order, parts};
 use crate::rows::Scalar::{self, Boolean, Bytes, Long, Null, Text};
+use crate::rows::scalar;
+use crate::types::Type;
 
 /// Defines functions of single values. The result is NULL if the arguments do not match the pattern.
 macro_rules! scalar_functions {
@@ -152,4 +154,31 @@ fn chosen_by_presence(array: &[u8], other: &[u8], is_present: bool) -> Scalar {
 /// The parts of all values. `None` if a value is NULL.
 fn joined(values: &[Scalar]) -> Option<Vec<Scalar>> {
     Some(values.iter().map(parts).collect::<Option<Vec<_>>>()?.concat())
+}
+
+/// `(value, flags)`: fails for NULL in a part whose flag is `1`. The first flag is for the value, and those of each part follow.
+pub(crate) static REQUIRE_PARTS: Function = Function {
+    name: "REQUIRE_PARTS",
+    run: |arguments| {
+        let flags = arguments.texts(1).get(0).unwrap_or_default().as_bytes();
+        let values = arguments.array(0);
+        match (0..values.len()).all(|row| has_parts(&scalar(values, row), arguments.kind, flags)) {
+            true => Ok(values.slice(0, values.len())),
+            false => Err(Fault::new("a result has NULL where the type of its column has NOT NULL")),
+        }
+    },
+};
+
+fn has_parts(value: &Scalar, kind: &Type, flags: &[u8]) -> bool {
+    fn flag_count(kind: &Type) -> usize {
+        1 + kind.parts().into_iter().flatten().map(flag_count).sum::<usize>()
+    }
+    let (Scalar::Bytes(bytes), Some(kinds)) = (value, kind.parts()) else {
+        return *value != Scalar::Null || flags[0] == b'0';
+    };
+    let parts = kinds.into_iter().scan(1, |start, kind| {
+        Some((kind, &flags[std::mem::replace(start, *start + flag_count(kind))..]))
+    });
+    let mut parts = decode(bytes).zip(parts.cycle());
+    parts.all(|(part, (kind, flags))| has_parts(&part, kind, flags))
 }

@@ -1,9 +1,13 @@
 //! Functions that read and write JSON texts. The planner adds their clauses, such as `ON EMPTY`.
 
+use std::collections::BTreeMap;
+
 use super::json_path::{JsonPath, first_value, is_scalar};
 use super::strict_functions;
 use crate::expression::decimal_digits::DecimalDigits;
-use crate::expression::{Fault, quoted};
+use crate::expression::{Fault, Function, quoted};
+use crate::nested::parts;
+use crate::rows::Scalar;
 
 strict_functions! {
     /// The scalar at a path, as a text.
@@ -37,6 +41,50 @@ strict_functions! {
     FAIL_FOR_PATH(path: texts) -> collect_texts {
         Err(Fault::new(format!("the JSON has no suitable value at {}", quoted(path))))?
     };
+}
+
+/// `JSON_ARRAYAGG`, of an array with the JSON of each element. NULL is an empty one.
+pub(crate) static JSON_OF_ELEMENTS: Function = Function {
+    name: "JSON_ARRAYAGG",
+    run: |arguments| {
+        arguments.collect_scalars(|values| {
+            let elements = parts(&values[0]).unwrap_or_default();
+            Ok(Scalar::Text(format!(
+                "[{}]",
+                Vec::from_iter(elements.iter().filter_map(text)).join(",")
+            )))
+        })
+    },
+};
+
+/// `JSON_OBJECTAGG`, of an array with pairs of a name and JSON. A member without JSON is left out.
+pub(crate) static JSON_OF_MEMBERS: Function = Function {
+    name: "JSON_OBJECTAGG",
+    run: |arguments| {
+        arguments.collect_scalars(|values| {
+            let mut members = BTreeMap::new();
+            for pair in parts(&values[0]).iter().flatten().filter_map(parts) {
+                let name =
+                    text(&pair[0]).ok_or_else(|| Fault::new("a key of JSON_OBJECTAGG is NULL"))?;
+                let member =
+                    text(&pair[1]).map(|json| format!("{}:{json}", serde_json::Value::from(name)));
+                if members.insert(name.to_owned(), member).is_some() {
+                    return Err(Fault::new(format!(
+                        "JSON_OBJECTAGG has the key {} twice",
+                        quoted(name)
+                    )));
+                }
+            }
+            Ok(Scalar::Text(format!(
+                "{{{}}}",
+                Vec::from_iter(members.into_values().flatten()).join(",")
+            )))
+        })
+    },
+};
+
+fn text(value: &Scalar) -> Option<&str> {
+    if let Scalar::Text(text) = value { Some(text) } else { None }
 }
 
 /// An object or an array after Java has read and written it. Its syntax is valid.

@@ -2,11 +2,13 @@
 
 use arrow_array::ArrayRef;
 
+use super::calendar::zone_at;
 use super::strict_functions;
 use crate::expression::arguments::Arguments;
 use crate::expression::datetime::Compiled;
 use crate::expression::{Fault, Function};
 use crate::time::{DAY_MILLIS, Formatter, Pattern, parse_leniently, timestamp_text};
+use crate::zone::Zone;
 
 /// The years 0 to 9999.
 const MILLIS: std::ops::Range<f64> = -62_167_219_200_000.0..253_402_300_800_000.0;
@@ -31,17 +33,16 @@ pub(crate) static TO_DATE: Function = Function {
     },
 };
 
-/// `DATE_FORMAT(time, pattern)`
+/// `DATE_FORMAT(time, pattern)`, with the zone if the time is an instant.
 pub(crate) static DATE_FORMAT: Function = Function {
     name: "DATE_FORMAT",
-    run: |arguments| {
-        let (times, patterns) = (arguments.longs(0), arguments.texts(1));
-        let mut compiled = Compiled::new(Formatter::parse);
-        arguments.collect_texts(|row| {
-            let pair = times.get(row).zip(patterns.get(row));
-            pair.map(|(time, pattern)| Ok(compiled.get(pattern)?.write(time))).transpose()
-        })
-    },
+    run: |arguments| write_texts(arguments, Formatter::parse, Formatter::write_in),
+};
+
+/// The same for a pattern of `SimpleDateFormat`.
+pub(crate) static WRITE_TIME: Function = Function {
+    name: "WRITE_TIME",
+    run: |arguments| write_texts(arguments, Pattern::parse, Pattern::write_in),
 };
 
 /// The time of a text in a pattern of `SimpleDateFormat`, or NULL.
@@ -52,12 +53,15 @@ pub(crate) static READ_LENIENTLY: Function = Function {
     },
 };
 
-/// `UNIX_TIMESTAMP(text, pattern)`: the smallest number if the text does not match.
+/// `UNIX_TIMESTAMP(text, pattern)`, and the zone of texts without one: the smallest number if the text does not match.
 pub(crate) static UNIX_TIMESTAMP: Function = Function {
     name: "UNIX_TIMESTAMP",
     run: |arguments| {
+        let zone = zone_at(arguments, 2);
         read_texts(arguments, Pattern::parse, |pattern, text| {
-            Some(pattern.read_leniently(text).map_or(i64::MIN, |millis| millis / 1_000))
+            let zone = zone.as_ref().filter(|_| !pattern.has_zone());
+            let instant = |time| zone.map_or(time, |zone| zone.later_instant(time));
+            Some(pattern.read_leniently(text).map_or(i64::MIN, |time| instant(time) / 1_000))
         })
     },
 };
@@ -71,6 +75,20 @@ strict_functions! {
     TO_TIMESTAMP_LTZ(count: doubles, millis: doubles) -> collect_longs {
         Some(count * millis).filter(|time| MILLIS.contains(time)).map(|time| time as i64)
     };
+}
+
+/// Writes each time of the first argument with the pattern in the second one.
+fn write_texts<P>(
+    arguments: &Arguments<'_>,
+    parse: fn(&str) -> Result<P, char>,
+    write: fn(&P, i64, Option<&Zone>) -> String,
+) -> Result<ArrayRef, Fault> {
+    let (times, patterns, zone) = (arguments.longs(0), arguments.texts(1), zone_at(arguments, 2));
+    let mut compiled = Compiled::new(parse);
+    arguments.collect_texts(|row| match times.get(row).zip(patterns.get(row)) {
+        Some((time, pattern)) => Ok(Some(write(compiled.get(pattern)?, time, zone.as_ref()))),
+        None => Ok(None),
+    })
 }
 
 /// Reads each text of the first argument with the pattern in the second one.

@@ -3,7 +3,7 @@
 use sqlparser::ast::{Expr, FunctionArg, FunctionArgExpr, FunctionArguments};
 
 use super::changes::ChangeSource;
-use super::window::{WindowKind, check_time, late_rows, window_columns};
+use super::window::{WindowKind, check_time, late_rows};
 use crate::aggregate::AggregateCall;
 use crate::error::SqlError;
 use crate::expression::{Expression, Node};
@@ -12,6 +12,7 @@ use crate::operator::panes::PaneSettings;
 use crate::operator::session::SessionSettings;
 use crate::operator::window_group::WindowGroups;
 use crate::plan::bind::{Binder, GroupKeys, start};
+use crate::plan::operation::local;
 use crate::plan::scope::{ColumnRole, Scope, ScopeSource};
 use crate::plan::select::{Selected, grouped_value};
 use crate::plan::source::PlannedSession;
@@ -45,9 +46,7 @@ pub(super) fn group_keys(
     for key in keys(select) {
         let before = bound.len();
         match binder.flink.group_window.filter(|_| is_group_window(key)) {
-            Some(first) => {
-                bound.extend([0, 1, 2].map(|at| Expression::column(first + at, Type::Timestamp)));
-            }
+            Some(first) => bound.extend(binder.catalog.window_keys(first)),
             None => bound.push(binder.only(key, "a key")?),
         }
         positions.push(before..bound.len());
@@ -89,7 +88,7 @@ impl Catalog {
         check_time(&time, scope).map_err(|error| error.at(name.span))?;
         let lengths: Vec<(Option<&Name>, &Expr)> =
             lengths.iter().map(|length| (None, *length)).collect();
-        Ok(Some(GroupWindow { time, kind: self.window_kind(&name, &lengths)? }))
+        Ok(Some(GroupWindow { kind: self.window_kind(&name, &time, &lengths)?, time }))
     }
 
     /// Adds the windows of an older function to the rows.
@@ -99,11 +98,11 @@ impl Catalog {
         time: Expression,
         kind: WindowKind,
     ) -> (Plan, Option<PlannedSession>) {
-        self.needs_event_time.set(true);
         match kind {
-            WindowKind::Assigned(windows) => {
-                (Plan::Windows { input: Box::new(plan), time, windows, needed: None }, None)
-            }
+            WindowKind::Assigned(windows) => (
+                Plan::Windows { input: Box::new(plan), time: local(time), windows, needed: None },
+                None,
+            ),
             WindowKind::Session(gap) => (plan, Some(PlannedSession { time, gap, partition: None })),
         }
     }
@@ -121,7 +120,7 @@ impl Catalog {
         let scope = binder.scope;
         let old = binder.flink.group_window;
         let mut sources: Vec<&ScopeSource> = scope.sources.iter().collect();
-        let added = ScopeSource::new(None, window_columns(), old.unwrap_or(0));
+        let added = ScopeSource::new(None, self.window_columns(), old.unwrap_or(0));
         sources.extend(old.map(|_| &added));
         let role = |key: &Expression| match key.node {
             Node::Column(at) => {
@@ -164,7 +163,8 @@ impl Catalog {
             None => {
                 let keys = values;
                 let settings = WindowGroups { keys, end, calls, late, panes: None, distinct: None };
-                (bound, group_windows(plan, settings, old))
+                let (input, settings) = group_windows(plan, settings, old);
+                (bound, self.in_window_zone(input, settings))
             }
             Some(PlannedSession { time, gap, partition }) => {
                 let is_window = |key: &Expression| role(key).is_of_window();
@@ -179,10 +179,14 @@ impl Catalog {
                     return Err(SqlError::new("GROUP BY lacks a column of PARTITION BY").at(place));
                 }
                 late.is_last = None;
-                let keys = bound.clone();
+                let (keys, start) = (bound.clone(), bound.len());
                 let settings = SessionSettings { time, gap, partition, keys, calls, late };
-                bound.extend([0, 1, 2].map(|at| Expression::column(window + at, Type::Timestamp)));
-                (bound, Plan::Sessions { input: Box::new(plan), settings })
+                bound.extend(self.window_keys(window));
+                let results = binder.aggregates.iter().map(|call| &call.kind);
+                let kinds: Vec<&Type> = bound.iter().map(|key| &key.kind).chain(results).collect();
+                let plan = Plan::Sessions { input: Box::new(plan), settings };
+                let plan = self.with_local_sessions(plan, &kinds, start);
+                (bound, plan)
             }
         };
         with_results(plan, &keys, having, items, scope, select).map(|plan| (plan, None))
@@ -235,9 +239,13 @@ fn with_results(
     Ok(plan)
 }
 
-/// Plans the groups of windows. If the windows have panes, the same operator assigns them. `added` is the position of the first
+/// The input and the settings for the groups of windows. If the windows have panes, the same operator assigns them. `added` is the position of the first
 /// column that `GROUP BY HOP(…)` or `TUMBLE(…)` has added.
-fn group_windows(plan: Plan, mut settings: WindowGroups, added: Option<usize>) -> Plan {
+fn group_windows(
+    plan: Plan,
+    mut settings: WindowGroups,
+    added: Option<usize>,
+) -> (Box<Plan>, WindowGroups) {
     let start = match settings.keys[settings.end].node {
         // Such a query can also group by `window_end` of its source, and then its groups end with that window.
         Node::Column(end) => end.checked_sub(1).filter(|start| added.is_none_or(|it| it == *start)),
@@ -248,7 +256,7 @@ fn group_windows(plan: Plan, mut settings: WindowGroups, added: Option<usize>) -
     }
     let (input, time, windows, start) = match (plan, start) {
         (Plan::Windows { input, time, windows, .. }, Some(start)) => (input, time, windows, start),
-        (plan, _) => return Plan::GroupWindows { input: Box::new(plan), settings },
+        (plan, _) => return (Box::new(plan), settings),
     };
     let keys =
         settings.keys.iter().filter(|key| !matches!(key.node, Node::Column(at) if start <= at));
@@ -257,10 +265,11 @@ fn group_windows(plan: Plan, mut settings: WindowGroups, added: Option<usize>) -
     if windows.has_panes() && needed.iter().all(|at| *at < start) {
         settings.panes =
             Some(PaneSettings { time, windows, keys: keys.cloned().collect(), needed });
-        return Plan::GroupWindows { input, settings };
+        return (input, settings);
     }
-    let input = Box::new(Plan::Windows { input, time, windows, needed: Some(needed) });
-    Plan::GroupWindows { input, settings }
+    // Late rows need all columns, and are only known after their times have become local.
+    let needed = windows.zone.is_none().then_some(needed);
+    (Box::new(Plan::Windows { input, time, windows, needed }), settings)
 }
 
 /// Windows share the values of `DISTINCT` if their ends determine their other columns, of which the first is at `start`.

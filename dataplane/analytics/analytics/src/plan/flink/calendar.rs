@@ -10,7 +10,8 @@ use crate::expression::{Expression, Function, compare, number};
 use crate::plan::bind::Binder;
 use crate::plan::literal::{long, unit_of};
 use crate::plan::operation::{
-    ArgumentKind, argument, checked_size, choice, comparison, convert, extract, is_time,
+    ArgumentKind, argument, checked_size, choice, comparison, convert, extract, is_time, local,
+    time_or_instant,
 };
 use crate::sql::Dialect;
 use crate::time::DAY_MILLIS;
@@ -102,7 +103,8 @@ pub(super) fn part_of_time(
     };
     match field {
         DateTimeField::Epoch if is_time(&value.kind) => {
-            Ok(with_number(&number::DIVIDE, value, 1_000))
+            // As in Flink, an instant counts as its local time.
+            Ok(with_number(&number::DIVIDE, local(value), 1_000))
         }
         DateTimeField::Quarter => {
             let month = with_number(&number::ADD, extract(Unit::Month, value)?, 2);
@@ -159,10 +161,7 @@ impl Binder<'_> {
             (Dialect::Flink, BinaryOperator::Minus) => -months_of(interval)?,
             _ => return None,
         };
-        Some(
-            argument(time.clone(), ArgumentKind::Time)
-                .map(|time| Period::Months(1).add(time, long(months))),
-        )
+        Some(time_or_instant(time.clone()).map(|time| Period::Months(1).add(time, long(months))))
     }
 
     /// `TIMESTAMPDIFF(unit, earlier, later)` and `TIMESTAMPADD(unit, number, time)`
@@ -182,13 +181,15 @@ impl Binder<'_> {
                     UNITS.map(|(name, _)| name).join(", ")
                 ))
             })?;
-        let (one, other) = (self.bind(one)?, argument(self.bind(other)?, ArgumentKind::Time)?);
+        let (one, other) = (self.bind(one)?, time_or_instant(self.bind(other)?)?);
         if name == "TIMESTAMPADD" {
             return Ok(
                 period.add(other, convert(argument(one, ArgumentKind::Whole)?, &Type::BigInt))
             );
         }
-        let one = argument(one, ArgumentKind::Time)?;
+        let one = time_or_instant(one)?;
+        let [one, other] =
+            if one.kind == other.kind { [one, other] } else { [one, other].map(local) };
         let (function, values, length) = match period {
             Period::Millis(millis) => (&number::SUBTRACT, vec![other, one], millis),
             Period::Months(months) => (&calendar::MONTHS_BETWEEN, vec![one, other], months),

@@ -2,27 +2,22 @@
 
 use sqlparser::ast::{
     DuplicateTreatment, Expr, Function, FunctionArg, FunctionArgExpr, FunctionArguments,
-    NullTreatment, WindowFrameBound, WindowSpec, WindowType,
+    NullTreatment,
 };
 
 use super::TimeMode;
 use super::arithmetic::with_flink_type;
 use super::cast::converted;
 use super::changes::ChangeSource;
-use super::select::order_key;
 use super::table::ARRIVAL;
-use super::window::check_time;
 use crate::aggregate::{Aggregate, AggregateCall};
 use crate::error::{NEEDS_FLINK, SqlError};
 use crate::expression::convert::Conversion;
 use crate::expression::flink::collection::{ARRAY_DISTINCT, ARRAY_JOIN, COUNT_ELEMENTS};
 use crate::expression::{Expression, Node};
-use crate::operator::number::Numbering;
-use crate::operator::over::{Extent, Frame, Position, WindowFunction};
-use crate::plan::bind::{Binder, start};
+use crate::operator::over::WindowFunction;
+use crate::plan::bind::Binder;
 use crate::plan::literal::text_literal;
-use crate::plan::scope::ColumnRole;
-use crate::plan::window_call::is_range;
 use crate::rows::Scalar;
 use crate::types::{STRING, Type};
 
@@ -102,6 +97,9 @@ impl Binder<'_> {
             return self.grouping(&name, &values);
         }
         let is_distinct = list.duplicate_treatment == Some(DuplicateTreatment::Distinct);
+        if ["JSON_ARRAYAGG", "JSON_OBJECTAGG"].contains(&name.as_str()) {
+            return self.json_aggregate(&name, &values);
+        }
         if COLLECTING.contains(&name.as_str()) {
             return self.collecting(&name, function, &values, is_distinct);
         }
@@ -125,6 +123,10 @@ impl Binder<'_> {
                 true if matches!(aggregate, Aggregate::Sum | Aggregate::Average) => {
                     self.over(WindowFunction::Distinct(call), kind, window)
                 }
+                true if aggregate == Aggregate::Count => {
+                    let call = AggregateCall { is_distinct, ..call };
+                    self.over(WindowFunction::Aggregate(call), kind, window)
+                }
                 true => {
                     Err(SqlError::new(format!("{name}(DISTINCT …) with OVER is not supported"))
                         .hint("Use GROUP BY window_start, window_end"))
@@ -142,13 +144,14 @@ impl Binder<'_> {
                 }
                 self.position(&name, values, false, window)
             }
-            ("ROW_NUMBER" | "LAG", None) => {
+            ("RANK" | "DENSE_RANK", Some(window)) => self.rank(&name, window),
+            ("ROW_NUMBER" | "RANK" | "DENSE_RANK" | "LAG", None) => {
                 Err(SqlError::new(format!("{name} needs a window")).hint("Add an OVER clause"))
             }
-            ("RANK" | "DENSE_RANK" | "LEAD" | "NTILE", _) => {
-                Err(SqlError::new(format!("{name} is not supported"))
-                    .hint("ROW_NUMBER and LAG are supported"))
-            }
+            ("LEAD" | "NTILE" | "PERCENT_RANK" | "CUME_DIST", _) => Err(SqlError::new(format!(
+                "{name} needs later rows, which a stream does not have yet"
+            ))
+            .hint("Use ROW_NUMBER, RANK, DENSE_RANK or LAG")),
             (_, Some(_)) => Err(SqlError::new(format!("{name} cannot have a window"))),
             (_, None) => self.flink_function(&name, &values),
         }
@@ -219,18 +222,19 @@ impl Binder<'_> {
         };
         let missing =
             || SqlError::new(format!("{name} needs {function}(time, length) in GROUP BY"));
-        let column = |first| Expression::column(first + at, Type::Timestamp);
+        let column = |first| self.catalog.window_keys(first)[at].clone();
         Some(self.flink.group_window.map(column).ok_or_else(missing))
     }
 
     /// The time at which the record arrived. It does not depend on when the row is processed.
     pub(super) fn current_time(&self, name: &str) -> Result<Expression, SqlError> {
-        let known =
-            ["CURRENT_TIMESTAMP", "LOCALTIMESTAMP", "NOW", "PROCTIME", "CURRENT_ROW_TIMESTAMP"];
+        let known = ["CURRENT_TIMESTAMP", "NOW", "PROCTIME", "CURRENT_ROW_TIMESTAMP"];
         let part = |kind| Ok(converted(self.current_time(ARRIVAL)?, &kind, Conversion::Flink));
         match name {
             "CURRENT_DATE" => return part(Type::Date),
             "CURRENT_TIME" | "LOCALTIME" => return part(Type::Time),
+            "LOCALTIMESTAMP" if self.catalog.zone.is_some() => return part(Type::Timestamp),
+            "LOCALTIMESTAMP" => return self.current_time("NOW"),
             _ => {}
         }
         if !known.contains(&name) {
@@ -241,7 +245,7 @@ impl Binder<'_> {
         });
         let mut hidden = columns.filter(|(_, column)| column.is_hidden);
         if let Some((at, _)) = hidden.clone().find(|(_, column)| column.name == ARRIVAL) {
-            return Ok(Expression::column(at, Type::Timestamp));
+            return Ok(Expression::column(at, self.catalog.instant_type()));
         }
         // In the columns of a table, the time of the row is still that of its arrival.
         let is_of_table = hidden.any(|(_, column)| column.name == "APPROXIMATE_ARRIVAL_TIME");
@@ -253,168 +257,10 @@ impl Binder<'_> {
             .of_time_mode());
         }
         match is_of_table || self.catalog.time_mode.get() == TimeMode::Arrival {
-            true => Ok(Expression::rowtime()),
+            true => Ok(self.catalog.as_instant(Expression::rowtime())),
             false => Err(SqlError::new(format!("{name} is the time at which a record arrived"))
                 .hint("After a window of event time, use window_time")
                 .of_time_mode()),
-        }
-    }
-
-    /// `ROW_NUMBER() OVER (PARTITION BY … ORDER BY …)`
-    fn row_number(&mut self, window: &WindowType) -> Result<Expression, SqlError> {
-        let written = self.written_window(window)?;
-        let partition = written.partition_by.iter().map(|key| self.only(key, "PARTITION BY"));
-        let partition = partition.collect::<Result<Vec<Expression>, SqlError>>()?;
-        let order = written.order_by.iter().map(|key| order_key(key, self));
-        let order = order.collect::<Result<Vec<_>, SqlError>>()?;
-        let is_end = |key: &&Expression| matches!(key.node, Node::Column(at) if self.scope.role(at) == ColumnRole::WindowEnd);
-        if let Some(end) = partition.iter().find(is_end).cloned() {
-            return self.numbered(Numbering { partition, order, number_max: None }, Some(end));
-        }
-        let is_time = |key| match check_time(key, self.scope) {
-            Err(error) if error.depends_on_time_mode() => {
-                match self.catalog.is_arrival_beside_event_time(key, self.scope) {
-                    true => Ok(true),
-                    false => Err(error),
-                }
-            }
-            checked => Ok(checked.is_ok()),
-        };
-        let is_by_time =
-            matches!(order.as_slice(), [(key, options)] if !options.descending && is_time(key)?);
-        if !is_by_time {
-            if order.is_empty() {
-                return Err(SqlError::new("ROW_NUMBER needs ORDER BY"));
-            }
-            return self.numbered(Numbering { partition, order, number_max: None }, None);
-        }
-        // The number of the rows so far.
-        let argument = Expression::literal(Type::Null, Scalar::Null);
-        let call = AggregateCall {
-            function: Aggregate::CountAll,
-            argument,
-            ignores_nulls: true,
-            is_distinct: false,
-            kind: Type::BigInt,
-        };
-        let frame = Frame { partition, extent: Extent::Unlimited, has_peers: false };
-        self.order_by_time(&order[0].0)?;
-        Ok(self.add_window_call(WindowFunction::Aggregate(call), Type::BigInt, frame))
-    }
-
-    /// The number of a row within the window that ends at `end`, or among all rows so far.
-    fn numbered(
-        &mut self,
-        numbering: Numbering,
-        end: Option<Expression>,
-    ) -> Result<Expression, SqlError> {
-        if self.flink.numbering.as_ref().is_some_and(|(known, _)| *known != numbering) {
-            return Err(SqlError::new(
-                "all ROW_NUMBER calls of a SELECT must have the same OVER clause",
-            )
-            .hint("Calculate the other number in a subquery"));
-        }
-        self.flink.numbering = Some((numbering, end));
-        Ok(Expression { node: Node::Window(0), kind: Type::BigInt })
-    }
-
-    /// The window with the clauses of the named windows that it extends.
-    fn written_window(&self, window: &WindowType) -> Result<WindowSpec, SqlError> {
-        let mut whole = match window {
-            WindowType::WindowSpec(written) => written.clone(),
-            WindowType::NamedWindow(name) => self.named_window(name)?.clone(),
-        };
-        for _ in 0..=self.named_windows.len() {
-            let Some(name) = &whole.window_name else { return Ok(whole) };
-            let mut base = self.named_window(name)?.clone();
-            if !whole.partition_by.is_empty()
-                || (!whole.order_by.is_empty() && !base.order_by.is_empty())
-                || (whole.window_frame.is_some() && base.window_frame.is_some())
-            {
-                return Err(SqlError::new(format!("a window cannot replace a clause of {name}"))
-                    .at(name.span)
-                    .hint("Write the whole window in the parentheses"));
-            }
-            base.order_by.extend(whole.order_by);
-            whole = WindowSpec { window_frame: whole.window_frame.or(base.window_frame), ..base };
-        }
-        Err(SqlError::new("a window cannot extend itself"))
-    }
-
-    fn order_by_time(&mut self, time: &Expression) -> Result<(), SqlError> {
-        match &self.flink.time {
-            Some(known) if known != time => Err(SqlError::new(
-                "all OVER windows of a SELECT must be ordered by the same time column",
-            )),
-            _ => {
-                self.flink.time = Some(time.clone());
-                Ok(())
-            }
-        }
-    }
-
-    /// A function over the rows of a key until the current one, in the order of the event time.
-    pub(in crate::plan) fn flink_over(
-        &mut self,
-        function: WindowFunction,
-        kind: Type,
-        window: &WindowType,
-    ) -> Result<Expression, SqlError> {
-        let written = self.written_window(window)?;
-        let partition = written.partition_by.iter().map(|key| self.only(key, "PARTITION BY"));
-        let partition = partition.collect::<Result<Vec<Expression>, SqlError>>()?;
-        let [key] = written.order_by.as_slice() else {
-            return Err(SqlError::new("OVER needs ORDER BY with the event time"));
-        };
-        let (time, options) = order_key(key, self)?;
-        check_time(&time, self.scope).map_err(|error| error.at(start(&key.expr)))?;
-        if options.descending {
-            return Err(SqlError::new("OVER needs an ascending time").at(start(&key.expr)));
-        }
-        self.order_by_time(&time)?;
-        let (extent, has_peers) = match &function {
-            WindowFunction::Value(call) => match call.position {
-                Position::Back(count) => (Extent::Rows(count), false),
-                _ => (Extent::Unlimited, false),
-            },
-            _ => self.extent(&written)?,
-        };
-        Ok(self.add_window_call(function, kind, Frame { partition, extent, has_peers }))
-    }
-
-    /// The rows that a function sees, and whether they include later ones of the same time.
-    fn extent(&mut self, written: &WindowSpec) -> Result<(Extent, bool), SqlError> {
-        let Some(frame) = &written.window_frame else { return Ok((Extent::Unlimited, true)) };
-        if !matches!(frame.end_bound, None | Some(WindowFrameBound::CurrentRow)) {
-            return Err(SqlError::new("a window frame must end at CURRENT ROW"));
-        }
-        let is_range = is_range(frame.units)?;
-        let length = match &frame.start_bound {
-            WindowFrameBound::CurrentRow => 0,
-            WindowFrameBound::Preceding(None) => return Ok((Extent::Unlimited, is_range)),
-            WindowFrameBound::Preceding(Some(length)) => {
-                let value = self.only(length, "a window")?;
-                match (&value.kind, &value.node) {
-                    (Type::Interval { .. }, Node::Literal(Scalar::Long(length @ 0..)))
-                        if is_range =>
-                    {
-                        *length
-                    }
-                    (Type::Integer, Node::Literal(Scalar::Long(rows @ 0..))) if !is_range => *rows,
-                    _ => {
-                        return Err(SqlError::new("a window needs a length")
-                            .at(start(length))
-                            .hint("Write RANGE BETWEEN INTERVAL '1' MINUTE PRECEDING AND CURRENT ROW, or ROWS BETWEEN 10 PRECEDING AND CURRENT ROW"));
-                    }
-                }
-            }
-            WindowFrameBound::Following(_) => {
-                return Err(SqlError::new("a window frame cannot begin with FOLLOWING"));
-            }
-        };
-        match is_range {
-            true => Ok((Extent::Millis(length), true)),
-            false => Ok((Extent::Rows(usize::try_from(length).unwrap_or(usize::MAX)), false)),
         }
     }
 }

@@ -11,15 +11,21 @@ use crate::output::TimeForm;
 use crate::plan::bind::Binder;
 use crate::plan::call::SAME;
 use crate::plan::literal::{long, text_literal};
+use crate::plan::operation::local;
 use crate::plan::type_of;
 use crate::types::{STRING, STRING_LENGTH, Type};
+use crate::zone::Zone;
 
 /// The precision of DECIMAL without one.
 const DECIMAL_DEFAULT: u8 = 10;
 const TIMESTAMP_DEFAULT: u64 = 6;
 
-/// The meaning of a type in Flink SQL. Times have milliseconds, whatever their precision.
-pub(super) fn type_of_flink(written: &DataType) -> Result<Type, SqlError> {
+/// The meaning of a type in Flink SQL. Times have milliseconds, whatever their precision. `zone` is that of `TIMESTAMP_LTZ`.
+pub(super) fn type_of_flink(written: &DataType, zone: Option<&Zone>) -> Result<Type, SqlError> {
+    // Texts within nested values are neither cut nor padded.
+    let type_of_part = |part: &DataType| {
+        type_of_flink(part, zone).map(|kind| if kind.is_text() { STRING } else { kind })
+    };
     Ok(match written {
         DataType::String(_) | DataType::Varchar(None) | DataType::CharVarying(None) => {
             Type::Varchar(STRING_LENGTH)
@@ -27,6 +33,7 @@ pub(super) fn type_of_flink(written: &DataType) -> Result<Type, SqlError> {
         DataType::Varchar(Some(CharacterLength::IntegerLength { length, .. })) => {
             Type::Varchar(u32::try_from(*length).unwrap_or(STRING_LENGTH).min(STRING_LENGTH))
         }
+        DataType::Nullable(kind) => type_of_flink(kind, zone)?,
         DataType::Bytes(_) => Type::Binary(STRING_LENGTH),
         // FLOAT has 32 bits in Flink SQL.
         DataType::Float(_) => Type::Real,
@@ -38,7 +45,7 @@ pub(super) fn type_of_flink(written: &DataType) -> Result<Type, SqlError> {
         DataType::Timestamp(..) | DataType::TimestampNtz(_) => Type::Timestamp,
         DataType::Time(..) => Type::Time,
         DataType::Custom(name, _) if name.to_string().eq_ignore_ascii_case("TIMESTAMP_LTZ") => {
-            Type::Timestamp
+            Type::of_instants(zone)
         }
         DataType::Array(AngleBracket(element) | Qualified(element, None)) => {
             Type::Array(Box::new(type_of_part(element)?))
@@ -57,17 +64,12 @@ pub(super) fn type_of_flink(written: &DataType) -> Result<Type, SqlError> {
     })
 }
 
-/// Texts within nested values are neither cut nor padded.
-fn type_of_part(written: &DataType) -> Result<Type, SqlError> {
-    type_of_flink(written).map(|kind| if kind.is_text() { STRING } else { kind })
-}
-
 /// The form of the first timestamp within a type.
 pub(super) fn inner_time_form(written: &DataType) -> Option<TimeForm> {
     match written {
-        DataType::Array(AngleBracket(part) | Qualified(part, None)) | DataType::Map(_, part, _) => {
-            inner_time_form(part)
-        }
+        DataType::Array(AngleBracket(part) | Qualified(part, None))
+        | DataType::Map(_, part, _)
+        | DataType::Nullable(part) => inner_time_form(part),
         DataType::Struct(fields, _) => fields.iter().find_map(|it| inner_time_form(&it.field_type)),
         _ => time_form(written),
     }
@@ -93,7 +95,7 @@ pub(super) fn time_form(written: &DataType) -> Option<TimeForm> {
 pub(in crate::plan) fn is_cast_for_column(value: &Type, column: &Type) -> bool {
     match column {
         Type::Decimal { .. } => value.is_number() && value != column,
-        Type::Timestamp => *value == Type::Date,
+        Type::Timestamp | Type::Instant(_) => *value == Type::Date,
         _ => false,
     }
 }
@@ -106,14 +108,15 @@ impl Binder<'_> {
         code: &Expr,
         written: &DataType,
     ) -> Result<Expression, SqlError> {
-        let (mut value, to) = (self.bind(code)?, type_of_flink(written)?);
+        let (mut value, to) =
+            (self.bind(code)?, type_of_flink(written, self.catalog.zone.as_ref())?);
         if !can_cast_flink(&value.kind, &to) {
             let error = SqlError::new(format!("a value of type {} cannot become {to}", value.kind));
             return Err(match (&value.kind, &to) {
-                (from, Type::Timestamp) if from.is_number() => {
+                (from, to) if from.is_number() && to.is_timestamp() => {
                     error.hint("Write TO_TIMESTAMP_LTZ(milliseconds, 3)")
                 }
-                (Type::Timestamp, to) if to.is_number() => {
+                (from, to) if from.is_timestamp() && to.is_number() => {
                     error.hint("Write UNIX_TIMESTAMP(CAST(time AS STRING))")
                 }
                 _ => error,
@@ -132,7 +135,7 @@ impl Binder<'_> {
             && let Some(TimeForm { precision, .. }) = time_form(data_type)
         {
             let pattern = format!("yyyy-MM-dd HH:mm:ss.{}", "S".repeat(precision.min(9) as usize));
-            let values = vec![value, text_literal(pattern.trim_end_matches('.'))];
+            let values = vec![local(value), text_literal(pattern.trim_end_matches('.'))];
             value = Expression::call(&DATE_FORMAT, values, STRING);
         }
         let value = converted(value, &to, conversion);

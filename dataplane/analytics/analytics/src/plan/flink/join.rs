@@ -2,7 +2,7 @@
 
 use arrow_schema::DataType;
 
-use super::window::{late_rows, mixed_times, window_time, with_role};
+use super::window::{late_rows, mixed_times, with_role};
 use crate::error::{NEEDS_FLINK, SqlError};
 use crate::expression::{Expression, Node, compare, number};
 use crate::operator::in_order::LateRows;
@@ -79,7 +79,7 @@ impl Catalog {
         let first_right = pair.first_right();
         let JoinPair { inputs, kinds: [left, right], late, mut scope } = pair;
         let limits = match common_window(&keys, &scope) {
-            Some(ends) => Some((ends.map(window_time), [0, 0])),
+            Some(ends) => Some((ends.map(|end| self.window_time(end)), [0, 0])),
             None => interval(&keys, &rest, &scope, first_right)?,
         };
         // The results of a window are complete after it. Other rows can come later than their partners.

@@ -5,10 +5,11 @@ use std::collections::BTreeMap;
 use sqlparser::ast::{Expr, JsonPredicateType};
 
 use super::cast::{converted, without_parentheses};
+use crate::aggregate::{Aggregate, AggregateCall};
 use crate::error::SqlError;
 use crate::expression::convert::Conversion;
 use crate::expression::flink::json_path::JsonPath;
-use crate::expression::flink::{encoding, json, text, time};
+use crate::expression::flink::{collection, encoding, json, text, time};
 use crate::expression::{Expression, Function, Node, compare};
 use crate::plan::bind::Binder;
 use crate::plan::literal::{boolean_literal, constant_text, null, text_literal};
@@ -46,6 +47,39 @@ impl Binder<'_> {
             _ => return Ok(None),
         };
         checked_size(call).map(Some)
+    }
+
+    /// `JSON_ARRAYAGG(value)` and `JSON_OBJECTAGG(KEY name VALUE value)`
+    pub(super) fn json_aggregate(
+        &mut self,
+        name: &str,
+        written: &[&Expr],
+    ) -> Result<Expression, SqlError> {
+        let count = written.iter().take_while(|it| !matches!(it, Expr::Named { .. })).count();
+        let (values, clauses) = written.split_at(count);
+        // Only these checks refuse aggregates and windows within the arguments.
+        values.iter().try_for_each(|value| self.only(value, name).map(drop))?;
+        let (part, function) = match (name, values) {
+            ("JSON_ARRAYAGG", [value]) => {
+                let keeps_nulls = JsonClause::NullOnNull.find(clauses).is_some();
+                (or_null(self.json_text(value)?, keeps_nulls), &json::JSON_OF_ELEMENTS)
+            }
+            ("JSON_OBJECTAGG", [key, value]) => {
+                let keeps_nulls = JsonClause::AbsentOnNull.find(clauses).is_none();
+                let parts = vec![self.text(key)?, or_null(self.json_text(value)?, keeps_nulls)];
+                let kind = Type::Array(Box::new(STRING));
+                (Expression::call(&collection::CONSTRUCT, parts, kind), &json::JSON_OF_MEMBERS)
+            }
+            _ => return Err(SqlError::new(format!("{name} takes one value"))),
+        };
+        let parts = self.aggregated(AggregateCall {
+            function: Aggregate::Collect,
+            kind: Type::Array(Box::new(part.kind.clone())),
+            argument: part,
+            ignores_nulls: true,
+            is_distinct: false,
+        });
+        Ok(Expression::call(function, vec![parts], STRING))
     }
 
     fn lookup(
@@ -138,6 +172,10 @@ impl Binder<'_> {
             kind if kind.is_number() => return Ok(as_text(value)),
             Type::Binary(_) => Expression::call(&encoding::TO_BASE64, vec![value], STRING),
             Type::Timestamp => Expression::call(&time::ISO_TEXT, vec![value], STRING),
+            Type::Instant(_) => {
+                let text = Expression::call(&time::ISO_TEXT, vec![value], STRING);
+                concatenated(vec![text, text_literal("Z")])
+            }
             kind if kind.is_nested() => {
                 return Err(SqlError::new(format!(
                     "JSON functions cannot have a value of type {kind}"

@@ -4,13 +4,14 @@ use sqlparser::ast::{BinaryOperator, CeilFloorKind, Expr, TrimWhereField};
 
 use super::arithmetic::as_time;
 use super::calendar::{Period, part_of_time};
+use super::local_time::round_locally;
 use crate::error::SqlError;
 use crate::expression::flink::text as flink;
-use crate::expression::{Expression, Function, compare, text};
+use crate::expression::{Expression, Function, compare, datetime, number, text};
 use crate::plan::bind::Binder;
 use crate::plan::literal::{long, text_literal};
 use crate::plan::operation::{
-    ArgumentKind, argument, both, checked_size, choice, comparison, either, is_time, negate_if,
+    both, checked_size, choice, comparison, either, is_time, negate_if, round, time_or_instant,
 };
 use crate::sql::dialect::BETWEEN_SYMMETRIC;
 use crate::types::{STRING, Type};
@@ -54,11 +55,15 @@ impl Binder<'_> {
             Expr::IsJson { expr, kind, unique_keys: None, negated } => {
                 negate_if(*negated, self.is_json(expr, *kind)?)
             }
-            Expr::Floor { expr, field: CeilFloorKind::DateTimeField(field) }
-            | Expr::Ceil { expr, field: CeilFloorKind::DateTimeField(field) }
-                if let Some(period) = Period::of(field) =>
-            {
-                period.round(self.bind(expr)?, matches!(code, Expr::Ceil { .. }))?
+            Expr::Floor { expr, field } | Expr::Ceil { expr, field } => {
+                let is_up = matches!(code, Expr::Ceil { .. });
+                round_locally(self.bind(expr)?, field, |value| match field {
+                    CeilFloorKind::DateTimeField(unit) if let Some(period) = Period::of(unit) => {
+                        period.round(value, is_up)
+                    }
+                    _ if is_up => round(value, field, &number::CEIL, &datetime::CEIL),
+                    _ => round(value, field, &number::FLOOR, &datetime::FLOOR),
+                })?
             }
             Expr::Extract { field, expr, .. } => {
                 let value = self.bind(expr)?;
@@ -110,7 +115,7 @@ impl Binder<'_> {
     /// The earlier and the later time of `(time, time)` or `(time, interval)`.
     fn period(&mut self, code: &Expr) -> Result<[Expression; 2], SqlError> {
         let [one, mut other] = self.pair(code)?;
-        let one = argument(one, ArgumentKind::Time)?;
+        let one = time_or_instant(one)?;
         if !is_time(&other.kind) {
             other = self.flink_operator(&BinaryOperator::Plus, one.clone(), other)?;
         }

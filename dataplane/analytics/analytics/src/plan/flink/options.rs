@@ -1,10 +1,14 @@
 //! The options of tables and of `SET`. Each has its effect, is refused, or is noted because it cannot change a result.
 
+use super::avro::schema_of;
 use crate::error::SqlError;
+use crate::expression::Fault;
+use crate::expression::flink::calendar::find_zone;
 use crate::flink_format::FormatOptions;
 use crate::output::OutputFormat;
 use crate::sql::TableOption;
 use crate::sql::flink::{Script, Table};
+use crate::zone::Zone;
 
 /// A shard without records for this long does not hold back the others.
 const IDLE_MILLIS: i64 = 5_000;
@@ -12,7 +16,9 @@ const IDLE_MILLIS: i64 = 5_000;
 /// The options of the connectors for clients of AWS and for tuning. Flink does not check their names either.
 const PREFIXES_WITHOUT_EFFECT: [&str; 4] = ["aws.", "scan.", "source.", "sink."];
 /// Options of the formats for types that are not supported, or for the choice of a parser.
-const KEYS_WITHOUT_EFFECT: [&str; 5] = [
+const KEYS_WITHOUT_EFFECT: [&str; 7] = [
+    "avro.codec",
+    "avro.timestamp_mapping.legacy",
     "json.map-null-key.mode",
     "json.map-null-key.literal",
     "json.decode.json-parser.enabled",
@@ -21,9 +27,8 @@ const KEYS_WITHOUT_EFFECT: [&str; 5] = [
 ];
 
 /// Settings that change results in Flink, with the values that they have here.
-const FIXED_SETTINGS: [(&str, &[&str]); 7] = [
+const FIXED_SETTINGS: [(&str, &[&str]); 6] = [
     ("execution.runtime-mode", &["streaming"]),
-    ("table.local-time-zone", &["UTC", "GMT"]),
     ("table.exec.legacy-cast-behaviour", &["disabled"]),
     ("table.exec.emit.early-fire.enabled", &["false"]),
     ("table.exec.emit.late-fire.enabled", &["false"]),
@@ -32,12 +37,15 @@ const FIXED_SETTINGS: [(&str, &[&str]); 7] = [
 ];
 
 /// The settings for all tables.
+#[derive(Clone)]
 pub(super) struct Settings {
     pub(super) idle_millis: i64,
     pub(super) silence_millis: Option<i64>,
     /// True to cut and pad the texts of results to the lengths of their columns.
     pub(super) fits_texts: bool,
     pub(super) ttl_millis: Option<i64>,
+    /// `None` for UTC.
+    pub(super) zone: Option<Zone>,
 }
 
 /// The options after `WITH`.
@@ -65,11 +73,13 @@ impl Settings {
             silence_millis: None,
             fits_texts: false,
             ttl_millis: None,
+            zone: None,
         };
         let mut ignored = Vec::new();
         for option in &script.settings {
             match option.key.as_str() {
                 "table.exec.source.idle-timeout" => settings.idle_millis = millis(option)?,
+                "table.local-time-zone" => settings.zone = zone(option)?,
                 "table.exec.state.ttl" => {
                     settings.ttl_millis = Some(millis(option)?).filter(|millis| 0 < *millis)
                 }
@@ -110,13 +120,15 @@ impl<'a> TableOptions<'a> {
         let is_format = |option: &&TableOption| ["format", "value.format"].contains(&&*option.key);
         let (formats, others): (Vec<_>, Vec<_>) = table.options.iter().partition(is_format);
         for option in formats {
-            let chosen = choice(option, &["json", "csv", "debezium-json", "raw"])?;
+            let chosen = choice(option, &["json", "csv", "debezium-json", "raw", "avro"])?;
             options.format = if chosen == 1 { OutputFormat::Csv } else { OutputFormat::Json };
             (options.is_changelog, options.of_format.is_raw) = (chosen == 2, chosen == 3);
+            options.of_format.avro = (chosen == 4).then(|| schema_of(table)).transpose()?;
         }
         let has_connector = others.iter().any(|option| option.key == "connector");
         let own_prefix = match options.format {
             _ if options.of_format.is_raw => "raw.",
+            _ if options.of_format.avro.is_some() => "avro.",
             OutputFormat::Json => "json.",
             OutputFormat::Csv => "csv.",
         };
@@ -198,6 +210,7 @@ fn set_format_option(
         "csv.array-element-delimiter" => options.member_delimiter = character(option)?.to_string(),
         "csv.null-literal" => options.null_literal = Some(option.value.clone()),
         "csv.write-bigdecimal-in-scientific-notation" => options.has_exponents = Some(flag()?),
+        "avro.encoding" => drop(choice(option, &["binary"])?),
         "raw.charset" => drop(choice(option, &["UTF-8"])?),
         _ => return Ok(false),
     }
@@ -226,6 +239,14 @@ fn choice(option: &TableOption, values: &[&str]) -> Result<usize, SqlError> {
             .at(option.span)
             .hint(format!("Write {}", values.join(" or ")))
     })
+}
+
+fn zone(option: &TableOption) -> Result<Option<Zone>, SqlError> {
+    if choice(option, &["UTC", "GMT", "default"]).is_ok() {
+        return Ok(None);
+    }
+    let refuse = |Fault(why)| SqlError::new(format!("{}: {why}", option.key)).at(option.span);
+    find_zone(option.value.trim()).map(Some).map_err(refuse)
 }
 
 fn character(option: &TableOption) -> Result<char, SqlError> {

@@ -276,8 +276,9 @@ impl Binder<'_> {
         };
         let (value, offset) = match (name, values) {
             ("MATCH_ROWTIME", [] | [_]) => {
-                values.iter().try_for_each(|time| self.only(time, name).map(drop))?;
-                return Ok(Some(Expression::rowtime()));
+                let time = values.first().map(|time| self.only(time, name)).transpose()?;
+                let kind = Type::of_instants(time.as_ref().and_then(|time| time.kind.zone()));
+                return Ok(Some(Expression { kind, ..Expression::rowtime() }));
             }
             ("PREV" | "NEXT", _) => {
                 let error = SqlError::new(format!("{name} is not supported"));

@@ -8,7 +8,7 @@ use super::aggregate::{GroupWindow, group_keys};
 use super::changes::{ChangeSource, check_no_changes, key_part};
 use super::table::ARRIVAL;
 use super::top::{limit_numbering, limit_top_rows};
-use super::window::{check_time, late_rows, mixed_times, window_time};
+use super::window::{check_time, late_rows, mixed_times};
 use crate::aggregate::Aggregate;
 use crate::error::SqlError;
 use crate::expression::{Expression, Node};
@@ -61,7 +61,7 @@ impl Catalog {
         if let Some(GroupWindow { time, kind }) = old {
             binder.flink.group_window = Some(kinds.len());
             (plan, session) = self.with_group_window(plan, time, kind);
-            kinds.extend([Type::Timestamp, Type::Timestamp, Type::Timestamp, Type::Boolean]);
+            kinds.extend(self.window_types());
         }
         binder.flink.group_keys = group_keys(select, &mut binder, kinds.len())?;
         let (mut items, _) = items(&select.items, &mut binder)?;
@@ -233,8 +233,12 @@ impl Catalog {
             plan = match end {
                 Some(end) => {
                     self.needs_event_time.set(true);
-                    let input =
-                        Plan::InOrder { input, time: window_time(end), late, keeps_peers: false };
+                    let input = Plan::InOrder {
+                        input,
+                        time: self.window_time(end),
+                        late,
+                        keeps_peers: false,
+                    };
                     Plan::Number { input: Box::new(input), numbering, column: width }
                 }
                 None => {

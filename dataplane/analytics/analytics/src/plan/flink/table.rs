@@ -1,5 +1,7 @@
 //! `CREATE TABLE`: the stream of a table, its columns and its event time.
 
+use std::collections::BTreeMap;
+
 use sqlparser::ast::DataType;
 
 use super::cast::{inner_time_form, time_form, type_of_flink};
@@ -11,12 +13,14 @@ use crate::input::{FlinkRules, InputColumn, InputSchema};
 use crate::operator::watermark::WatermarkSettings;
 use crate::output::{Member, OutputFormat, TableWriter};
 use crate::plan::bind::Binder;
+use crate::plan::operation::convert;
 use crate::plan::scope::{ColumnRole, KeyPart, Scope, ScopeColumn, ScopeSource};
 use crate::plan::{Catalog, Plan};
 use crate::relation::{Column, Relation};
 use crate::sql::Name;
 use crate::sql::flink::{ColumnContent, Table, Watermark};
 use crate::types::{STRING_LENGTH, Type};
+use crate::zone::Zone;
 
 /// The hidden column with the time at which the record arrived.
 pub(super) const ARRIVAL: &str = "CURRENT_TIMESTAMP";
@@ -61,7 +65,11 @@ fn unknown_connector(table: &Table, options: &TableOptions<'_>) -> SqlError {
 }
 
 /// The type of a column that the format of its table can have.
-fn stored_type(written: &DataType, options: &TableOptions<'_>) -> Result<Type, SqlError> {
+fn stored_type(
+    written: &DataType,
+    options: &TableOptions<'_>,
+    zone: Option<&Zone>,
+) -> Result<Type, SqlError> {
     fn check(kind: &Type, is_csv: bool, depth: usize) -> Result<(), SqlError> {
         match kind {
             Type::Array(_) if is_csv && depth == 0 => {}
@@ -72,13 +80,13 @@ fn stored_type(written: &DataType, options: &TableOptions<'_>) -> Result<Type, S
                 .hint("Write 'format' = 'json'"));
             }
             Type::Map(entry) if !entry[0].is_text() => {
-                return Err(SqlError::new("in JSON, the keys of a MAP must be texts"));
+                return Err(SqlError::new("in JSON and Avro, the keys of a MAP must be texts"));
             }
             _ => {}
         }
         kind.parts().into_iter().flatten().try_for_each(|part| check(part, is_csv, depth + 1))
     }
-    let kind = type_of_flink(written)?;
+    let kind = type_of_flink(written, zone)?;
     // Test cases have tables without a connector, whose rows do not become records.
     if options.connector.is_some() {
         check(&kind, options.format == OutputFormat::Csv, 0)?;
@@ -130,8 +138,10 @@ pub(super) fn source(
             let table = &table.name.text;
             notes.push(format!("the column {name} of the table {table} keeps only milliseconds"));
         }
-        let kind =
-            without_length(stored_type(kind, options).map_err(|error| error.at(column.name.span))?);
+        // Records have instants in UTC.
+        let kind = without_length(
+            stored_type(kind, options, None).map_err(|error| error.at(column.name.span))?,
+        );
         outermost.push(&path[0]);
         let path = path.iter().map(|name| format!("['{name}']")).collect::<String>();
         columns.push(InputColumn { name, kind, path: Some(format!("${path}")) });
@@ -168,9 +178,10 @@ pub(super) fn sink(
     };
     let (mut columns, mut members) = (Vec::<Column>::new(), Vec::new());
     for it in &table.columns {
-        let ColumnContent::Record { path, kind, is_required } = &it.content else { continue };
+        let ColumnContent::Record { path, kind, is_required, .. } = &it.content else { continue };
         Member::add(&mut members, path, columns.len(), inner_time_form(kind).unwrap_or_default());
-        let kind = stored_type(kind, options).map_err(|error| error.at(it.name.span))?;
+        let kind = stored_type(kind, options, settings.zone.as_ref())
+            .map_err(|error| error.at(it.name.span))?;
         let kind = if settings.fits_texts || kind.is_text() { kind } else { without_length(kind) };
         // No record stands for NULL.
         columns.push(column(&it.name.text, kind, *is_required || options.of_format.is_raw));
@@ -230,23 +241,35 @@ impl Catalog {
             let at = relation.columns.iter().position(|column| column.name == name).unwrap_or(0);
             Expression::column(at, relation.columns[at].kind.clone())
         };
+        let mut metadata_values = BTreeMap::new();
+        let type_of = |written| type_of_flink(written, self.zone.as_ref());
         // Calculated columns can use all others.
         let mut scope = ScopeSource::new(None, relation.columns.clone(), 0);
         for column in &table.columns {
+            if let ColumnContent::Record { kind, .. } = &column.content
+                && let Some(known) =
+                    scope.columns.iter_mut().find(|it| it.column.name == column.name.text)
+            {
+                known.column.kind = without_length(type_of(kind)?);
+            }
             if let ColumnContent::Metadata { key, kind } = &column.content {
                 let known = metadata(key).ok_or_else(|| {
                     SqlError::new(format!("records have no metadata {key:?}"))
                         .at(column.name.span)
                         .hint("The keys are timestamp, shard-id, sequence-number and partition-key")
                 })?;
-                let value = find(known);
-                if type_of_flink(kind)?.arrow() != value.kind.arrow() {
+                let (mut value, kind) = (find(known), type_of(kind)?);
+                if kind.arrow() != value.kind.arrow() {
                     let message = format!(
                         "the metadata column {} must be of type {}",
                         column.name.text, value.kind
                     );
                     return Err(SqlError::new(message).at(column.name.span));
                 }
+                if kind.is_timestamp() {
+                    value = convert(self.as_instant(value), &kind);
+                }
+                metadata_values.insert(&column.name.text, value.clone());
                 let named = Column::new(&column.name.text, value.kind.clone());
                 scope.columns.push(ScopeColumn { origin: Some(value), ..named.into() });
             }
@@ -262,13 +285,13 @@ impl Catalog {
                 return Err(SqlError::new(message).at(name.span));
             }
             let value = match &it.content {
-                ColumnContent::Record { kind, .. } => match type_of_flink(kind)? {
+                ColumnContent::Record { kind, .. } => match type_of(kind)? {
                     Type::Char(length) | Type::Varchar(length) => {
                         Expression { kind: Type::Varchar(length), ..find(&name.text) }
                     }
-                    _ => find(&name.text),
+                    kind => Expression { kind: without_length(kind), ..find(&name.text) },
                 },
-                ColumnContent::Metadata { key, .. } => find(metadata(key).unwrap_or_default()),
+                ColumnContent::Metadata { .. } => metadata_values[&name.text].clone(),
                 ColumnContent::Computed(code) => {
                     Binder::new(self, &scope, &[]).only(code, "a column")?
                 }
@@ -286,9 +309,9 @@ impl Catalog {
             None => None,
             Some(watermark) => Some(self.watermark(table, watermark, &mut columns, settings)?),
         };
-        let arrival = Column { is_hidden: true, ..Column::new(ARRIVAL, Type::Timestamp) };
+        let arrival = Column { is_hidden: true, ..Column::new(ARRIVAL, self.instant_type()) };
         columns.push(ScopeColumn { role: role_of_arrival, ..arrival.into() });
-        values.extend([Expression::rowtime(), find("SHARD_ID")]);
+        values.extend([self.as_instant(Expression::rowtime()), find("SHARD_ID")]);
         Ok(Scan { columns, values, watermark })
     }
 
@@ -305,7 +328,7 @@ impl Catalog {
             SqlError::new(message).at(column.span)
         })?;
         let kind = &columns[time].column.kind;
-        if *kind != Type::Timestamp {
+        if !kind.is_timestamp() {
             return Err(SqlError::new(format!(
                 "{} is of type {kind}, not TIMESTAMP(3)",
                 column.text
@@ -320,10 +343,13 @@ impl Catalog {
         let sources = vec![ScopeSource::new(None, columns.to_vec(), 0)];
         let scope = Scope { dialect: self.dialect, sources };
         let value = Binder::new(self, &scope, &[]).only(value, "a watermark")?;
-        if value.kind != Type::Timestamp {
-            return Err(SqlError::new("a watermark must be a TIMESTAMP")
-                .at(column.span)
-                .hint(format!("Write {0} - INTERVAL '5' SECOND", column.text)));
+        if value.kind != columns[time].column.kind {
+            return Err(SqlError::new(format!(
+                "a watermark must be a {}",
+                columns[time].column.kind
+            ))
+            .at(column.span)
+            .hint(format!("Write {0} - INTERVAL '5' SECOND", column.text)));
         }
         Ok(WatermarkSettings {
             input: self.scans.len(),

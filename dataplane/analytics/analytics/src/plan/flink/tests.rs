@@ -58,7 +58,7 @@ fn errors_say_what_to_write() {
         ("SELECT userId FROM clicks LIMIT 5".to_owned(), "cannot be limited"),
         ("SELECT userId FROM missing".to_owned(), "column 36: there is no stream missing"),
         ("SELECT userId FROM clicks ORDER BY userId".to_owned(), "only be sorted by its event time"),
-        ("SELECT LEAD(userId) OVER (ORDER BY ts) FROM clicks".to_owned(), "ROW_NUMBER and LAG"),
+        ("SELECT LEAD(userId) OVER (ORDER BY ts) FROM clicks".to_owned(), "DENSE_RANK or LAG"),
         (
             "SELECT userId FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY id ORDER BY ts DESC) n FROM clicks) WHERE n = 1".to_owned(),
             "the results of ROW_NUMBER without a window change",
@@ -294,7 +294,7 @@ fn an_option_without_an_effect_is_noted_or_refused() {
     for (setting, option, want) in [
         ("", "'json.ignore-parse-error' = 'true'", "there is no option json.ignore-parse-error"),
         ("", "'scan.stream.initpos' = 'AT_TIMESTAMP'", "Write LATEST or TRIM_HORIZON"),
-        ("SET 'table.local-time-zone' = 'Europe/Berlin';", format, "Write UTC or GMT"),
+        ("SET 'table.local-time-zone' = 'Berlin';", format, "is not a time zone such as"),
     ] {
         let found = outcome(setting, option);
         assert!(found.starts_with("refused") && found.contains(want), "{found}");

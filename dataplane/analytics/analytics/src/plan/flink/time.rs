@@ -6,14 +6,14 @@ use super::calendar::part_of_time;
 use super::cast::converted;
 use crate::error::SqlError;
 use crate::expression::convert::Conversion;
-use crate::expression::datetime::{self, Compiled};
+use crate::expression::datetime::Compiled;
 use crate::expression::flink::calendar::{CONVERT_TZ, find_zone};
 use crate::expression::flink::time as flink;
 use crate::expression::{Expression, Node, number};
 use crate::plan::bind::Binder;
 use crate::plan::call::SAME;
 use crate::plan::literal::{constant_text, long, text_literal};
-use crate::plan::operation::{ArgumentKind, argument, convert};
+use crate::plan::operation::{ArgumentKind, argument, convert, time_or_instant};
 use crate::rows::Scalar;
 use crate::time::{Formatter, Pattern};
 use crate::types::{STRING, Type};
@@ -49,8 +49,8 @@ impl Binder<'_> {
             }
             ("DATE_FORMAT", [time, pattern]) => {
                 formatter(pattern)?;
-                let values = vec![argument(time.clone(), ArgumentKind::Time)?, text(pattern)?];
-                Expression::call(&flink::DATE_FORMAT, values, STRING)
+                let values = vec![time_or_instant(time.clone())?, text(pattern)?];
+                Expression::call(&flink::DATE_FORMAT, with_zone(values, &time.kind), STRING)
             }
             ("TO_TIMESTAMP", [value]) => {
                 converted(text(value)?, &Type::Timestamp, Conversion::FlinkOrNull)
@@ -74,11 +74,15 @@ impl Binder<'_> {
                 text_of_time(Expression::call(&CONVERT_TZ, values, Type::Timestamp), None)?
             }
             ("UNIX_TIMESTAMP", []) => {
-                part_of_time(&DateTimeField::Epoch, self.current_time("NOW")?)?
+                let now = Expression { kind: Type::Timestamp, ..self.current_time("NOW")? };
+                part_of_time(&DateTimeField::Epoch, now)?
             }
-            ("TO_TIMESTAMP_LTZ", [value, precision]) => time_of_number(value, precision)?,
+            ("TO_TIMESTAMP_LTZ", [value, precision]) => {
+                self.catalog.as_instant(time_of_number(value, precision)?)
+            }
             ("UNIX_TIMESTAMP", [value, pattern @ ..]) if pattern.len() < 2 => {
                 let values = vec![text(value)?, old_pattern(pattern.first())?];
+                let values = with_zone(values, &self.catalog.instant_type());
                 Expression::call(&flink::UNIX_TIMESTAMP, values, Type::BigInt)
             }
             ("FROM_UNIXTIME", [seconds, pattern @ ..]) if pattern.len() < 2 => {
@@ -87,7 +91,7 @@ impl Binder<'_> {
                 let millis =
                     Expression::call(&number::MULTIPLY, vec![seconds, long(1_000)], Type::BigInt);
                 text_of_time(
-                    Expression::call(&SAME, vec![millis], Type::Timestamp),
+                    Expression::call(&SAME, vec![millis], self.catalog.instant_type()),
                     pattern.first(),
                 )?
             }
@@ -118,7 +122,14 @@ fn time_of_text(text: Expression) -> Expression {
 }
 
 fn text_of_time(time: Expression, pattern: Option<&Expression>) -> Result<Expression, SqlError> {
-    Ok(Expression::call(&datetime::WRITE_DATE, vec![old_pattern(pattern)?, time], STRING))
+    let values = with_zone(vec![time.clone(), old_pattern(pattern)?], &time.kind);
+    Ok(Expression::call(&flink::WRITE_TIME, values, STRING))
+}
+
+/// Adds the zone of a type of instants to arguments.
+fn with_zone(mut values: Vec<Expression>, kind: &Type) -> Vec<Expression> {
+    values.extend(kind.zone().map(|zone| text_literal(zone.name())));
+    values
 }
 
 /// Checks a constant pattern of `DateTimeFormatter`.

@@ -3,10 +3,11 @@
 use sqlparser::ast::{Expr, Ident};
 
 use crate::error::SqlError;
-use crate::expression::{Expression, Node, number};
+use crate::expression::{Expression, Node};
 use crate::operator::in_order::LateRows;
 use crate::operator::windows::Windows;
 use crate::plan::bind::{Binder, start};
+use crate::plan::operation::local;
 use crate::plan::scope::{ColumnRole, Scope, ScopeColumn, ScopeSource};
 use crate::plan::source::{PlannedSession, PlannedSource};
 use crate::plan::{Catalog, Plan};
@@ -14,17 +15,17 @@ use crate::relation::{Column, Relation};
 use crate::rows::Scalar;
 use crate::sql::flink::WindowedSource;
 use crate::sql::{Name, Source};
-use crate::types::{Type, Unit};
+use crate::types::Type;
 
 /// The largest number of windows in which a row can be.
 const WINDOWS_MAX: i64 = 10_000;
 
 /// The columns that windows add to rows.
-const COLUMNS: [(&str, ColumnRole, Type); 4] = [
-    ("window_start", ColumnRole::WindowStart, Type::Timestamp),
-    ("window_end", ColumnRole::WindowEnd, Type::Timestamp),
-    ("window_time", ColumnRole::WindowTime, Type::Timestamp),
-    ("is last window", ColumnRole::IsLastWindow, Type::Boolean),
+const COLUMNS: [(&str, ColumnRole); 4] = [
+    ("window_start", ColumnRole::WindowStart),
+    ("window_end", ColumnRole::WindowEnd),
+    ("window_time", ColumnRole::WindowTime),
+    ("is last window", ColumnRole::IsLastWindow),
 ];
 
 /// The windows that a function assigns.
@@ -34,20 +35,25 @@ pub(super) enum WindowKind {
     Session(i64),
 }
 
-/// The columns that windows add to rows.
-pub(super) fn window_columns() -> Vec<ScopeColumn> {
-    let column = |(name, role, kind): (&str, ColumnRole, Type)| ScopeColumn {
-        role,
-        column: Column {
-            is_hidden: role == ColumnRole::IsLastWindow,
-            ..Column::new(name, kind.clone())
-        },
-        ..Column::new(name, kind).into()
-    };
-    COLUMNS.map(column).into()
-}
-
 impl Catalog {
+    /// The types of the columns that windows add to rows.
+    pub(super) fn window_types(&self) -> [Type; 4] {
+        [Type::Timestamp, Type::Timestamp, self.window_time_type(), Type::Boolean]
+    }
+
+    pub(super) fn window_columns(&self) -> Vec<ScopeColumn> {
+        let column = |((name, role), kind): ((&str, ColumnRole), Type)| {
+            let is_hidden = role == ColumnRole::IsLastWindow;
+            ScopeColumn { role, ..Column { is_hidden, ..Column::new(name, kind) }.into() }
+        };
+        COLUMNS.into_iter().zip(self.window_types()).map(column).collect()
+    }
+
+    /// The start, the end and the time of the window whose columns begin at `first`.
+    pub(super) fn window_keys(&self, first: usize) -> [Expression; 3] {
+        [0, 1, 2].map(|at| Expression::column(first + at, self.window_types()[at].clone()))
+    }
+
     /// Plans `TABLE(TUMBLE(TABLE source, DESCRIPTOR(time), INTERVAL '1' MINUTE))`.
     pub(in crate::plan) fn windowed(
         &self,
@@ -67,7 +73,7 @@ impl Catalog {
         let time = self.time_column(time, &scope)?;
         let lengths: Vec<(Option<&Name>, &Expr)> =
             lengths.iter().map(|(name, length)| (name.as_ref(), length)).collect();
-        let kind = self.window_kind(function, &lengths)?;
+        let kind = self.window_kind(function, &time, &lengths)?;
         let mut binder = Binder::new(self, &scope, &[]);
         let partition = partition.iter().map(|key| binder.only(key, "PARTITION BY"));
         let partition = partition.collect::<Result<Vec<Expression>, SqlError>>()?;
@@ -89,10 +95,9 @@ impl Catalog {
         {
             column.role = ColumnRole::Time;
         }
-        self.needs_event_time.set(true);
         let plan = match kind {
             WindowKind::Assigned(windows) => {
-                Plan::Windows { input: Box::new(plan), time, windows, needed: None }
+                Plan::Windows { input: Box::new(plan), time: local(time), windows, needed: None }
             }
             WindowKind::Session(gap) => {
                 part.session = Some(PlannedSession { time, gap, partition: Some(partition) });
@@ -100,7 +105,7 @@ impl Catalog {
             }
         };
         part.plan = Some(plan);
-        let columns = window_columns();
+        let columns = self.window_columns();
         part.kinds.extend(columns.iter().map(|it| it.column.kind.clone()));
         part.sources[0].columns.extend(columns);
         Ok(part)
@@ -119,8 +124,10 @@ impl Catalog {
     pub(super) fn window_kind(
         &self,
         function: &Name,
+        time: &Expression,
         lengths: &[(Option<&Name>, &Expr)],
     ) -> Result<WindowKind, SqlError> {
+        self.add_windows_over(time).map_err(|error| error.at(function.span))?;
         let names: &[&str] = match function.text.as_str() {
             "TUMBLE" => &["SIZE", "OFFSET"],
             "HOP" => &["SLIDE", "SIZE", "OFFSET"],
@@ -164,7 +171,8 @@ impl Catalog {
         if is_cumulative && size % step != 0 {
             return refuse("the SIZE of CUMULATE must be a multiple of its STEP".to_owned());
         }
-        Ok(WindowKind::Assigned(Windows { step, size, offset, is_cumulative }))
+        let zone = time.kind.zone().cloned();
+        Ok(WindowKind::Assigned(Windows { step, size, offset, is_cumulative, zone }))
     }
 }
 
@@ -195,13 +203,6 @@ pub(super) fn with_role(sources: &[ScopeSource], role: ColumnRole) -> Option<usi
     sources.iter().find_map(|source| {
         source.columns.iter().position(|it| it.role == role).map(|at| source.first + at)
     })
-}
-
-/// The last millisecond of the window that ends at `end`.
-pub(super) fn window_time(end: Expression) -> Expression {
-    let interval = Type::Interval { first: Unit::Second, last: Unit::Second };
-    let one = Expression::literal(interval, Scalar::Long(1));
-    Expression::call(&number::SUBTRACT, vec![end, one], Type::Timestamp)
 }
 
 /// How rows of these sources are shown if they come too late.

@@ -42,7 +42,13 @@ pub(crate) struct TableColumn {
 #[derive(Clone, Debug)]
 pub(crate) enum ColumnContent {
     /// A value of the records, which these names lead to.
-    Record { path: Vec<String>, kind: DataType, is_required: bool },
+    Record {
+        path: Vec<String>,
+        kind: DataType,
+        is_required: bool,
+        /// For each `ROW` of the path, whether it has `NOT NULL`.
+        are_rows_required: Vec<bool>,
+    },
     /// `METADATA FROM 'key'`
     Metadata { key: String, kind: DataType },
     /// `AS expression`
@@ -263,7 +269,13 @@ fn element(code: &mut Code, table: &mut Table) -> Result<(), SqlError> {
             content: ColumnContent::Metadata { key, kind },
         });
     } else {
-        add_members(vec![name.text.clone()], name.span, kind, is_required, &mut table.columns);
+        add_members(
+            vec![name.text.clone()],
+            name.span,
+            kind,
+            vec![is_required],
+            &mut table.columns,
+        );
     }
     if code.take_words(&["PRIMARY", "KEY"]) {
         code.take_words(&["NOT", "ENFORCED"]);
@@ -277,14 +289,20 @@ fn add_members(
     path: Vec<String>,
     span: Span,
     kind: DataType,
-    is_required: bool,
+    mut are_required: Vec<bool>,
     columns: &mut Vec<TableColumn>,
 ) {
     let DataType::Struct(fields, _) = kind else {
         let name = Name { text: path.join("."), span };
+        let is_required = are_required.pop() == Some(true);
         return columns.push(TableColumn {
             name,
-            content: ColumnContent::Record { path, kind, is_required },
+            content: ColumnContent::Record {
+                path,
+                kind,
+                is_required,
+                are_rows_required: are_required,
+            },
         });
     };
     for StructField { field_name, field_type, options } in fields {
@@ -293,7 +311,7 @@ fn add_members(
             [path.clone(), vec![name.value]].concat(),
             name.span,
             field_type,
-            options.is_some(),
+            [are_required.clone(), vec![options.is_some()]].concat(),
             columns,
         );
     }

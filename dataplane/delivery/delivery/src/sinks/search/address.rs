@@ -38,7 +38,11 @@ fn id(stream: &str, record: &DeliveryRecord) -> String {
         Some(result) => format!("{stream}\n{result}\n{}", origin.sub),
         None => format!("{stream}\n{}\n{}", origin.sequence_number, origin.sub),
     };
-    base64_simd::URL_SAFE_NO_PAD.encode_to_string(guid_of(position.as_bytes()).to_be_bytes())
+    hashed_id(&position)
+}
+
+pub(super) fn hashed_id(text: &str) -> String {
+    base64_simd::URL_SAFE_NO_PAD.encode_to_string(guid_of(text.as_bytes()).to_be_bytes())
 }
 
 #[cfg(test)]

@@ -66,11 +66,11 @@ fn depth(json: &[u8]) -> usize {
 }
 
 /// Builds a request with as many documents as fit, but at least one. Returns the request and the number of
-/// documents. [`check`] must have accepted the documents.
+/// documents. [`check`] must have accepted the documents. One without data is deleted.
 pub(super) fn body<'a>(
     operation: Operation,
     bytes_max: usize,
-    documents: impl Iterator<Item = (DocumentAddress, &'a [u8])>,
+    documents: impl Iterator<Item = (DocumentAddress, Option<&'a [u8]>)>,
 ) -> (Vec<u8>, usize) {
     let (mut body, mut count) = (Vec::new(), 0);
     for (address, data) in documents.take(DOCUMENTS_MAX) {
@@ -85,16 +85,23 @@ pub(super) fn body<'a>(
     (body, count)
 }
 
-fn append(body: &mut Vec<u8>, operation: Operation, address: &DocumentAddress, data: &[u8]) {
+fn append(
+    body: &mut Vec<u8>,
+    operation: Operation,
+    address: &DocumentAddress,
+    data: Option<&[u8]>,
+) {
     let DocumentAddress { index, id, type_name } = address;
     let action = Action { index, type_name: type_name.as_deref(), id: id.as_deref() };
     body.extend_from_slice(match operation {
-        Operation::Index => br#"{"index":"#.as_slice(),
+        _ if data.is_none() => br#"{"delete":"#.as_slice(),
+        Operation::Index => br#"{"index":"#,
         Operation::Create => br#"{"create":"#,
     });
     serde_json::to_writer(&mut *body, &action)
         .expect("strings can be serialized, and writing to memory cannot fail");
     body.extend_from_slice(b"}\n");
+    let Some(data) = data else { return };
     // A line break ends a document. In JSON it is only allowed between tokens, so a space can replace it.
     let line = data.iter().map(|byte| if matches!(byte, b'\n' | b'\r') { b' ' } else { *byte });
     body.extend(line);
@@ -148,7 +155,7 @@ mod tests {
 
     fn check_body(operation: Operation, address: &DocumentAddress, data: &str, want: Expect) {
         let (body, count) =
-            body(operation, 1 << 20, [(address.clone(), data.as_bytes())].into_iter());
+            body(operation, 1 << 20, [(address.clone(), Some(data.as_bytes()))].into_iter());
         assert_eq!(count, 1);
         want.assert_eq(str::from_utf8(&body).unwrap());
     }
@@ -182,7 +189,7 @@ mod tests {
     fn a_body_stays_below_its_limit_but_contains_at_least_one_document() {
         let address = DocumentAddress { index: "i".into(), id: None, type_name: None };
         let documents =
-            |count| std::iter::repeat_n((address.clone(), b"{\"a\":1}".as_slice()), count);
+            |count| std::iter::repeat_n((address.clone(), Some(b"{\"a\":1}".as_slice())), count);
         let (one, _) = body(Operation::Index, 0, documents(1));
         let check = |bytes_max, count, want| {
             let (body, taken) = body(Operation::Index, bytes_max, documents(count));

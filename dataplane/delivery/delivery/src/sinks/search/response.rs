@@ -45,9 +45,11 @@ struct BulkResponse {
 }
 
 #[derive(Deserialize)]
-struct Item {
+#[serde(rename_all = "lowercase")]
+enum Item {
     #[serde(alias = "create")]
-    index: Outcome,
+    Index(Outcome),
+    Delete(Outcome),
 }
 
 #[derive(Deserialize)]
@@ -71,10 +73,11 @@ pub(super) fn bulk_outcome(
         }
         200..=299 => match serde_json::from_slice::<BulkResponse>(&reply.body) {
             Ok(BulkResponse { items }) if items.len() == sent => {
-                let outcomes = items.into_iter().map(|item| item.index);
-                BulkOutcome::Items(
-                    outcomes.map(|outcome| document_outcome(&outcome, operation)).collect(),
-                )
+                let outcome = |item| match item {
+                    Item::Delete(Outcome { status: 404, .. }) => DocumentOutcome::Done,
+                    Item::Index(it) | Item::Delete(it) => document_outcome(&it, operation),
+                };
+                BulkOutcome::Items(items.into_iter().map(outcome).collect())
             }
             Ok(BulkResponse { items }) => {
                 let message = format!("The reply to {sent} documents has {} entries.", items.len());

@@ -108,7 +108,7 @@ async fn a_request_asks_only_for_the_fields_that_are_used() {
     let [first, second] = &server.received()[..] else { panic!() };
     assert_eq!(first.target, "/_bulk?filter_path=errors,items.*.status,items.*.error");
     assert_eq!(first.header("content-type"), Some("application/x-ndjson"));
-    let address = sink.document_address(&batch.records[0]);
+    let address = sink.document_address(&batch.records[0], None);
     assert_eq!(address.index, "logs-2026-01-01");
     let action = json!({"index": {"_index": address.index, "_id": address.id.unwrap()}});
     assert_eq!(documents(first), [(action, json!({"a": 1}))]);
@@ -265,4 +265,31 @@ async fn a_time_series_collection_gets_documents_without_ids() {
         let attempt = sink(to(&server), &Arc::default(), 1 << 20).deliver(&batch(&["{}"])).await;
         assert_eq!((&*outline(&attempt), server.received().len()), (want, 2));
     }
+}
+
+#[tokio::test]
+async fn only_the_last_change_of_a_row_is_sent() {
+    let items = json!([{"index": {"status": 429}}, {"delete": {"status": 404}}]);
+    let server = Server::start(move |_: &Received| json_reply(200, &json!({"items": items}))).await;
+    let of = SearchDestination {
+        changelog: Some(resources::delivery_stream::ChangelogFormat::DebeziumJson),
+        unique_keys: Some(vec!["k".into()]),
+        ..to(&server)
+    };
+    let events = batch(&[
+        r#"{"before":{"k":"a","n":1},"op":"d"}"#,
+        r#"{"after":{"k":"b","n":1},"op":"c"}"#,
+        r#"{"after":{"k":"a","n":2},"op":"c"}"#,
+        r#"{"before":{"k":"b","n":1},"op":"d"}"#,
+        r#"{"after":{"n":1},"op":"c"}"#,
+        r#"{"k":"c"}"#,
+    ]);
+    let attempt = sink(of, &Arc::default(), 1 << 20).deliver(&events).await;
+    assert_eq!(outline(&attempt), "refused 4 5 OS.MalformedData; again 2 429");
+    let want = [
+        r#"{"index":{"_index":"logs","_id":"a"}}"#,
+        r#"{"k":"a","n":2}"#,
+        r#"{"delete":{"_index":"logs","_id":"b"}}"#,
+    ];
+    assert_eq!(Vec::from_iter(server.received()[0].text().lines()), want);
 }

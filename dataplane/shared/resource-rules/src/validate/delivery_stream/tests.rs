@@ -253,6 +253,38 @@ fn destinations_that_can_reject_records_require_a_backup() {
 }
 
 #[test]
+fn a_changelog_needs_a_destination_that_finds_its_rows() {
+    let search = "opensearch: {endpoint: 'https://s', indexName: i, changelog: DebeziumJson";
+    let iceberg = "iceberg: {catalog: {rest: {uri: 'https://c'}}, tables: [{database: d, table: t}], changelog: DebeziumJson";
+    for (destination, more, want) in [
+        (search, "uniqueKeys: [id], indexRotation: NoRotation", "valid"),
+        (
+            search,
+            "uniqueKeys: [id]",
+            "spec.destination.opensearch.indexRotation: must be NoRotation with changelog, because a change must find its document",
+        ),
+        (
+            search,
+            "indexRotation: NoRotation",
+            "spec.destination.opensearch.uniqueKeys: is not set; changelog needs the members that identify a row",
+        ),
+        (iceberg, "appendOnly: false", "valid"),
+        (
+            iceberg,
+            "appendOnly: true",
+            "spec.destination.iceberg.appendOnly: does not fit changelog, whose events say whether to update or delete; remove it",
+        ),
+    ] {
+        check(
+            &format!(
+                "backup: {{s3: {{bucket: refused}}}}, destination: {{{destination}, {more}}}}}"
+            ),
+            want,
+        );
+    }
+}
+
+#[test]
 fn each_search_engine_has_its_own_kinds_of_credentials() {
     let check_search = |name: &str, credentials: &str, want: &str| {
         check(

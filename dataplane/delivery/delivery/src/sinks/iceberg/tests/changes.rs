@@ -35,6 +35,21 @@ async fn changes_become_rows_and_deleted_keys() {
 }
 
 #[tokio::test]
+async fn change_events_update_and_delete_rows() {
+    let fixture =
+        Fixture::new(json!([]), keyed(json!({"routing": {}, "changelog": "DebeziumJson"}))).await;
+    let events = batch(&[
+        r#"{"op":"c","after":{"n":1}}"#,
+        r#"{"op":"d","before":{"n":1}}"#,
+        r#"{"op":"c","after":{"n":1,"s":"a"}}"#,
+        r#"{"op":"d","before":{"n":2}}"#,
+        r#"{"n":3}"#,
+    ]);
+    assert_eq!(outline(&fixture.sink().attempt(&events).await), "refused 4 Iceberg.MalformedData");
+    assert_eq!(fixture.commits(), "1 of 1 less 2");
+}
+
+#[tokio::test]
 async fn refused_changes_have_no_effect() {
     let fixture = Fixture::new(json!([]), keyed(json!({}))).await;
     let changes = batch(&[

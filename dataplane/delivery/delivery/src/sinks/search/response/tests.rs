@@ -125,7 +125,7 @@ fn a_failed_request_is_repeated_with_all_documents() {
     }
     check(413, "", "all too large 413");
     check(200, "", "all again OS.ServiceException");
-    check(200, r#"{"items":[{"delete":{"status":200}}]}"#, "all again OS.ServiceException");
+    check(200, r#"{"items":[{"update":{"status":200}}]}"#, "all again OS.ServiceException");
     check(200, r#"{"items":[{"index":{"status":9999999}}]}"#, "all again OS.ServiceException");
     check(200, r#"{"items":[]}"#, "all again OS.ResponseEntryCountMismatch");
     let mut busy = reply_of(429, "");
