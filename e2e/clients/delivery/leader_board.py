@@ -53,7 +53,7 @@ def check(catalog: str, search: str) -> None:
             assert time.monotonic() < deadline, (number, found.keys() ^ wanted.keys())
             time.sleep(0.2)
     totals = {
-        shop: {"shop": shop, "sales": len(own), "total": f"{sum(own)}.00", "latest": "2026-03-01T09:00"}
+        shop: {"shop": shop, "sales": len(own), "total": sum(own), "latest": "2026-03-01T09:00"}
         for shop, own in prices.items()
         if len(own) % 2 == 0
     }
