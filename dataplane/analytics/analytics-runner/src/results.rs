@@ -162,16 +162,11 @@ fn records(
         PartitionKey::Id => None,
         PartitionKey::Fixed => Some(FIXED_KEY.to_owned()),
         PartitionKey::Columns { positions, delimiter } => {
-            let values = rows.texts(relation, row);
-            let values = positions.iter().map(|at| values[*at].as_deref().unwrap_or_default());
-            Some(
-                values
-                    .collect::<Vec<&str>>()
-                    .join(delimiter)
-                    .chars()
-                    .take(KEY_LENGTH_MAX)
-                    .collect::<String>(),
-            )
+            let values =
+                positions.iter().map(|at| rows.text(relation, *at, row).unwrap_or_default());
+            let mut key = values.reduce(|key, value| key + delimiter + &value)?;
+            key.truncate(key.char_indices().nth(KEY_LENGTH_MAX).map_or(key.len(), |(end, _)| end));
+            Some(key)
         }
     };
     let record = |(row, end): (usize, usize)| {

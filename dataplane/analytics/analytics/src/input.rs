@@ -474,12 +474,17 @@ impl Rows {
     /// The values of a row as texts, by the types of their columns. `None` is NULL.
     #[must_use]
     pub fn texts(&self, relation: &Relation, row: usize) -> Vec<Option<String>> {
-        let values = relation.columns.iter().zip(&self.columns).map(|(column, values)| {
-            match crate::rows::scalar(values, row) {
-                Scalar::Null => None,
-                value => Some(column.text_of(&value)),
-            }
-        });
-        values.collect()
+        let count = relation.columns.len().min(self.columns.len());
+        (0..count).map(|column| self.text(relation, column, row)).collect()
+    }
+
+    /// One of [`texts`](Self::texts).
+    #[must_use]
+    pub fn text(&self, relation: &Relation, column: usize, row: usize) -> Option<String> {
+        match crate::rows::scalar(&self.columns[column], row) {
+            Scalar::Null => None,
+            Scalar::Text(text) => Some(text),
+            value => Some(relation.columns[column].text_of(&value)),
+        }
     }
 }

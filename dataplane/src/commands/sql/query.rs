@@ -134,7 +134,9 @@ async fn feed(
     loop {
         let (records, bound, position) = reader.read().await?;
         count += records.len() as u64;
-        printer.progress.set_message(format!("read {}", counted(count, "record")));
+        if !printer.redraws {
+            printer.progress.set_message(format!("read {}", counted(count, "record")));
+        }
         let is_complete =
             query.push(records, bound, position, printer).map_err(|it| describe(it, text))?;
         if is_complete || printer.explains && printer.is_started {

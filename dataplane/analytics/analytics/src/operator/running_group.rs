@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use arrow_array::{Array, BooleanArray};
 use serde::{Deserialize, Serialize};
+use smallvec::SmallVec;
 
 use super::groups::{Group, GroupResults, GroupRows, Grouping};
 use super::{Operator, Output, ValidParts};
@@ -56,12 +57,16 @@ fn find_repeated(
     repeated: &mut Vec<usize>,
 ) -> StateResult {
     repeated.clear();
+    let mut key = SmallVec::<u8, 128>::new();
     for (call, values) in read.arguments.iter().enumerate() {
         if let Values::Distinct(array, encoded) = values
             && array.is_valid(row)
         {
-            let number = (call as u32).to_be_bytes();
-            let key = [read.keys.key(row), &number, encoded.row(row).data()].concat();
+            key.clear();
+            for part in [read.keys.key(row), &(call as u32).to_be_bytes(), encoded.row(row).data()]
+            {
+                key.extend_from_slice(part);
+            }
             let is_repeated = seen.update(&key, now, || false, |it| std::mem::replace(it, true))?;
             repeated.extend(is_repeated.then_some(call));
         }

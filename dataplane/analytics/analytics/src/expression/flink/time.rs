@@ -85,9 +85,16 @@ fn write_texts<P>(
 ) -> Result<ArrayRef, Fault> {
     let (times, patterns, zone) = (arguments.longs(0), arguments.texts(1), zone_at(arguments, 2));
     let mut compiled = Compiled::new(parse);
-    arguments.collect_texts(|row| match times.get(row).zip(patterns.get(row)) {
-        Some((time, pattern)) => Ok(Some(write(compiled.get(pattern)?, time, zone.as_ref()))),
-        None => Ok(None),
+    // Consecutive rows are mostly in the same second, and then have the same text.
+    let (mut last, mut text) = (None, String::new());
+    arguments.collect_texts(|row| {
+        let Some((time, pattern)) = times.get(row).zip(patterns.get(row)) else { return Ok(None) };
+        let has_fraction = pattern.bytes().any(|letter| b"SnNA".contains(&letter));
+        let shown = Some((if has_fraction { time } else { time.div_euclid(1_000) }, pattern));
+        if shown != last {
+            (last, text) = (shown, write(compiled.get(pattern)?, time, zone.as_ref()));
+        }
+        Ok(Some(text.clone()))
     })
 }
 
