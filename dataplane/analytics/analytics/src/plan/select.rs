@@ -68,7 +68,11 @@ impl Catalog {
         // A column keeps its role if it has the same one in all queries.
         let role = |at: usize| {
             let role = inputs[0].columns[at].role;
-            let is_common = inputs.iter().all(|input| input.columns[at].role == role);
+            // A local time that becomes an instant no longer follows its watermark.
+            let is_common = inputs
+                .iter()
+                .map(|input| &input.columns[at])
+                .all(|it| it.role == role && it.column.kind.zone() == kinds[at].zone());
             if is_common { role } else { ColumnRole::Value }
         };
         let roles: Vec<ColumnRole> = (0..names.len()).map(role).collect();

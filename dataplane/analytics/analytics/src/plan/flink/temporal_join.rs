@@ -62,6 +62,12 @@ impl Catalog {
             ));
         };
         check_time(&time, &scope).map_err(|error| error.at(start(time_code)))?;
+        if time.kind.zone() != right.kinds[version_time].zone() {
+            return Err(refuse(
+                "one side of a temporal join has a TIMESTAMP as its event time, and the other a TIMESTAMP_LTZ",
+                "Give the two columns the same type",
+            ));
+        }
         if width <= own_time {
             return Err(refuse(
                 "FOR SYSTEM_TIME AS OF has a time of the right side",

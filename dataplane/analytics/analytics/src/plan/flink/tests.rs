@@ -300,3 +300,33 @@ fn an_option_without_an_effect_is_noted_or_refused() {
         assert!(found.starts_with("refused") && found.contains(want), "{found}");
     }
 }
+
+#[test]
+fn local_times_and_instants_are_not_mixed_as_event_times() {
+    let table = |name: &str, kind: &str| {
+        format!(
+            "CREATE TABLE {name} (k INT PRIMARY KEY NOT ENFORCED, t {kind}(3), WATERMARK FOR t AS t) \
+             WITH ('connector' = 'kinesis', 'stream' = '{name}');"
+        )
+    };
+    let tables = table("a", "TIMESTAMP") + &table("b", "TIMESTAMP_LTZ");
+    let hours =
+        |source: &str| format!("SELECT MAX(k) FROM {source} GROUP BY TUMBLE(t, INTERVAL '1' HOUR)");
+    for (query, want) in [
+        (format!("{} UNION ALL {}", hours("a"), hours("b")), "windows over both"),
+        (hours("(SELECT * FROM a UNION ALL SELECT * FROM b)"), "the event time is needed"),
+        (
+            "SELECT a.k FROM a JOIN b FOR SYSTEM_TIME AS OF a.t ON a.k = b.k".to_owned(),
+            "the same type",
+        ),
+    ] {
+        let plan = |zone: &str| {
+            let code = format!(
+                "SET 'table.local-time-zone' = '{zone}'; {tables} CREATE TABLE c (k INT); INSERT INTO c {query}"
+            );
+            plan_flink(&code, Vec::new(), 0).map(drop).map_err(|error| error.to_string())
+        };
+        assert_eq!(plan("UTC"), Ok(()));
+        assert!(plan("Asia/Tokyo").is_err_and(|error| error.contains(want)), "{query}");
+    }
+}
