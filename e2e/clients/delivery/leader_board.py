@@ -1,4 +1,4 @@
-"""Puts sales into the stream `sales`, and compares an Iceberg table and a search index with their totals and top prices.
+"""Puts sales into the stream `sales`, and checks their totals in Iceberg and their top prices in a search index.
 
 leader_board.py create CATALOG
 leader_board.py check CATALOG SEARCH

@@ -1,4 +1,4 @@
-"""The format `avro`. Each record is written from JSON, and the same values are read from bytes in the specified encoding."""
+"""The format `avro`. Each table writes values from JSON, and reads records that follow the specification."""
 
 from collections.abc import Iterator
 
@@ -53,4 +53,6 @@ def avro_format() -> Iterator[Group]:
         plain = columns.replace(" NOT NULL", "").replace(", PRIMARY KEY (id) NOT ENFORCED", "")
         yield Group(plain, texts, everything, write=AVRO, result=columns)
         yield Group(columns, records, everything, read=AVRO, result=plain)
-    yield Group("z TIMESTAMP_LTZ(3)", ["02a4d7dc8a9567"], everything, read=LOCAL_ZONE, write=LOCAL_ZONE, zone="Asia/Tokyo")
+    yield Group(
+        "z TIMESTAMP_LTZ(3)", ["02a4d7dc8a9567"], everything, read=LOCAL_ZONE, write=LOCAL_ZONE, zone="Asia/Tokyo"
+    )

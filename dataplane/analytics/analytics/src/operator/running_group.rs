@@ -65,7 +65,7 @@ fn find_repeated(
             key.clear();
             for part in [read.keys.key(row), &(call as u32).to_be_bytes(), encoded.row(row).data()]
             {
-                key.extend_from_slice(part);
+                key.extend(part);
             }
             let is_repeated = seen.update(&key, now, || false, |it| std::mem::replace(it, true))?;
             repeated.extend(is_repeated.then_some(call));
