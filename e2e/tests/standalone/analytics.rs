@@ -150,7 +150,7 @@ fn metric(leat: &Leat, name: &str) -> u64 {
     line.map_or(0, |line| line.rsplit_once(' ').unwrap().1.parse().unwrap())
 }
 
-async fn wait_for_metric(leat: &Leat, name: &str, count: u64) {
+pub(crate) async fn wait_for_metric(leat: &Leat, name: &str, count: u64) {
     let deadline = Instant::now() + Duration::from_secs(120);
     while metric(leat, name) < count {
         assert!(Instant::now() < deadline, "{name}: {}", leat.log());

@@ -9,6 +9,7 @@ use e2e::{Leat, Start};
 use rand::RngExt;
 use serde_json::{Value, json};
 
+use crate::analytics::wait_for_metric;
 use crate::clients::rust_sdk;
 use crate::process::read_all;
 
@@ -137,12 +138,49 @@ async fn running_totals_are_right_after_kills() {
         }
         leat.kill();
     }
+    wait_for_totals(&Leat::start(&start).unwrap(), totals).await;
+}
+
+/// With a backlog, the engine calculates each step while the results of the one before are delivered.
+#[tokio::test(flavor = "multi_thread")]
+async fn running_totals_are_right_after_kills_during_a_backlog() {
+    let directory = tempfile::tempdir().unwrap();
+    let start = |resources: &str| {
+        let manifest = directory.path().join("totals.yaml");
+        std::fs::write(&manifest, resources).unwrap();
+        let start = Start::on(&directory.path().join("data"));
+        Leat::start(&start.with(&["-f", manifest.to_str().unwrap()])).unwrap()
+    };
+    let (streams, _) = TOTALS.rsplit_once("---").unwrap();
+    let (leat, mut totals) = (start(streams), BTreeMap::<String, i64>::new());
+    let client = rust_sdk(&leat.endpoint());
+    for batch in 0..100 {
+        let sale = |amount: i64| {
+            // Long names make many steps out of few records.
+            let shop = format!("{:2000}", amount % 7).replace(' ', "x");
+            *totals.entry(shop.clone()).or_default() += amount;
+            let record = PutRecordsRequestEntry::builder().partition_key(amount.to_string());
+            record.data(Blob::new(format!("{shop},{amount}"))).build().unwrap()
+        };
+        let sales = (1..=100).map(|at| 100 * batch + at).map(sale).collect();
+        let put = client.put_records().stream_name("sales").set_records(Some(sales));
+        assert_eq!(put.send().await.unwrap().failed_record_count, Some(0));
+    }
+    leat.kill();
+    for _ in 0..2 {
+        let leat = start(TOTALS);
+        wait_for_metric(&leat, "records_total", 1_500).await;
+        leat.kill();
+    }
+    wait_for_totals(&start(TOTALS), totals).await;
+}
+
+async fn wait_for_totals(leat: &Leat, totals: BTreeMap<String, i64>) {
     let row = |(shop, total): (String, i64)| {
         let shop = json!(Some(shop).filter(|shop| shop != "s0"));
         (shop.to_string(), json!({"shop": shop, "total": total}))
     };
     let want: BTreeMap<String, Value> = totals.into_iter().map(row).collect();
-    let leat = Leat::start(&start).unwrap();
     let (client, deadline) =
         (rust_sdk(&leat.endpoint()), Instant::now() + Duration::from_secs(120));
     loop {

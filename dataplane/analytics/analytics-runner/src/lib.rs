@@ -20,6 +20,7 @@ mod app;
 mod applications;
 mod avro;
 mod bucket;
+mod calculation;
 mod checkpoint;
 mod checkpointer;
 mod context;

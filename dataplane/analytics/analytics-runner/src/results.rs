@@ -12,8 +12,10 @@ use crate::app::AppOutput;
 use crate::convert::InputRows;
 use crate::progress::to_signed;
 
-/// The size of the rows that are converted together.
-const PART_BYTES: usize = 1 << 20;
+/// The size of the rows that are converted together. Most steps have fewer. With more, the allocator keeps much free memory.
+const PART_BYTES: usize = 2 << 20;
+/// The rows that one thread converts at a time. Small batches spread a part over all threads.
+const BATCH_ROWS_MAX: usize = 1_024;
 /// The largest number of characters of a partition key.
 const KEY_LENGTH_MAX: usize = 256;
 /// The key of a job of Flink with one task.
@@ -132,17 +134,16 @@ impl Results {
                 name => self.output.rows_from(name, row)?,
             };
             let Some(rows) = rows else { break };
+            let rows = rows.slice(0, rows.len().min(BATCH_ROWS_MAX));
             let number = first.after(row);
             (row, bytes) = (row + rows.len() as u64, bytes + rows.bytes());
             batches.push((rows, number));
         }
         let records: Vec<Vec<StreamRecord>> =
             batches.par_iter().map(|(rows, first)| records(output, rows, *first)).collect();
-        let append = |mut all: Vec<_>, more| {
-            all.extend(more);
-            all
-        };
-        Ok(records.into_iter().reduce(append).unwrap_or_default())
+        let mut all = Vec::with_capacity(records.iter().map(Vec::len).sum());
+        records.into_iter().for_each(|records| all.extend(records));
+        Ok(all)
     }
 }
 

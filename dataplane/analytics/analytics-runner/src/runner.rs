@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use analytics::{ERROR_STREAM, Engine};
-use futures_util::future::try_join_all;
+use connectors::StreamRecord;
 use model::{ProducerId, UnixMillis};
 use tokio::sync::watch;
 use tokio::task::block_in_place;
@@ -16,6 +16,7 @@ use crate::app::{App, joined};
 use crate::bucket::StateFolder;
 use crate::bucket::download::download;
 use crate::bucket::upload::{Uploader, Uploads};
+use crate::calculation::{CalculatedStep, OutputStart, calculate};
 use crate::checkpointer::{Checkpointer, StepBoundary};
 use crate::context::Context;
 use crate::error::RunError;
@@ -45,6 +46,8 @@ const STOP_MAX: Duration = Duration::from_secs(5);
 const REPORT_PAUSE: Duration = Duration::from_secs(10);
 /// Below this number of results, a delivery mostly waits for the disk, so two steps are processed together and share that wait.
 const MERGED_STEP_RESULTS_MAX: u64 = 4_096;
+/// A checkpoint needs a moment at which all results of the engine are delivered, so steps overlap only for this long in a row.
+const OVERLAP_MAX: Duration = Duration::from_millis(250);
 
 /// What all runs of an application share.
 pub(crate) struct RunParts {
@@ -283,14 +286,12 @@ impl<'a> Runner<'a> {
         match event {
             InputEvent::Step(mut step) => {
                 // A step must end where the results from before a restart end.
-                if self.last_results < MERGED_STEP_RESULTS_MAX
-                    && self.progress.delivered <= self.reached
-                {
-                    self.inputs.merge_waiting_step(&mut step);
+                if self.progress.delivered <= self.reached {
+                    self.merge_if_few_results(&mut step);
                 }
                 self.status.set_error(None);
                 self.start_uploads();
-                self.process(step).await?;
+                self.process(step, &stopped).await?;
             }
             InputEvent::Unavailable(error) => {
                 if self.status.set_error(Some(error.to_string())) {
@@ -303,6 +304,12 @@ impl<'a> Runner<'a> {
             InputEvent::Failed(error) => return Err(RunError::App(error)),
         }
         Ok(())
+    }
+
+    fn merge_if_few_results(&mut self, step: &mut InputStep) {
+        if self.last_results < MERGED_STEP_RESULTS_MAX {
+            self.inputs.merge_waiting_step(step);
+        }
     }
 
     fn start_uploads(&mut self) {
@@ -335,38 +342,90 @@ impl<'a> Runner<'a> {
         Ok(())
     }
 
-    /// Processes the rows of a step, and delivers the results.
+    /// Processes the rows of a step, and delivers the results. While further steps are waiting, the engine processes each
+    /// during the delivery of the one before.
     async fn process(
         &mut self,
-        InputStep { bound, rows, records, positions, is_repeatable }: InputStep,
+        step: InputStep,
+        stopped: &watch::Receiver<bool>,
     ) -> Result<(), RunError> {
         // Results until then were delivered before a restart.
         let is_new = self.progress.delivered <= self.reached;
-        if !is_repeatable {
-            (self.progress.producer, self.progress.repeatable_from) = (None, bound);
+        if !step.is_repeatable {
+            (self.progress.producer, self.progress.repeatable_from) = (None, step.bound);
         } else if is_new && self.progress.producer.is_none() {
             self.progress.producer = Some(rand::random());
             self.save().await?;
         }
-        let rows = try_join_all(rows)
-            .await
-            .map_err(|_| RunError::App("converting records ended with a panic".to_owned()))?;
-        let mut engine = self.engine.take().expect("a run ends when a step is interrupted");
-        let working = self.engine_thread.run(move || {
-            Results::of_step(&mut engine, rows, bound).map(|results| (engine, results))
-        });
-        let (engine, results) = working.await??;
+        let engine = self.engine.take().expect("a run ends when a step is interrupted");
+        let starts = if is_new { self.output_starts(&step, None) } else { Vec::new() };
+        let (mut engine, mut current) = self.calculate(engine, step, starts).await?;
+        // The next step is numbered ahead of time, so it must have the same producer.
+        let (can_overlap, start) = (is_new && self.progress.producer.is_some(), Instant::now());
+        while can_overlap
+            && start.elapsed() < OVERLAP_MAX
+            && !*stopped.borrow()
+            && let Some(mut next) = self.inputs.take_waiting_step()
+        {
+            self.merge_if_few_results(&mut next);
+            let starts = self.output_starts(&next, Some(&current.results));
+            let calculation = self.calculate(engine, next, starts);
+            let (calculated, finished) = tokio::join!(calculation, self.finish(current, is_new));
+            finished?;
+            (engine, current) = calculated?;
+        }
+        self.finish(current, is_new).await?;
+        self.engine = Some(engine);
+        Ok(())
+    }
+
+    fn calculate(
+        &self,
+        mut engine: Engine,
+        step: InputStep,
+        starts: Vec<OutputStart>,
+    ) -> impl Future<Output = Result<(Engine, CalculatedStep), RunError>> + use<'a> {
+        let (thread, app, status) =
+            (self.engine_thread.clone(), Arc::clone(&self.app), self.status);
+        async move {
+            let task = move || calculate(&app, &mut engine, step, &starts).map(|it| (engine, it));
+            let (engine, step) = thread.run(task).await??;
+            status
+                .metrics
+                .state_memory
+                .set(i64::try_from(engine.memory_bytes()).unwrap_or(i64::MAX));
+            Ok((engine, step))
+        }
+    }
+
+    /// `undelivered` are the results of the step before, if the progress does not count them yet.
+    fn output_starts(&self, step: &InputStep, undelivered: Option<&Results>) -> Vec<OutputStart> {
+        let start = |(at, output)| {
+            let earlier = undelivered.map_or(0, |results| results.count(output));
+            let name = format!("{}/{at}", self.settings.name);
+            let number = ResultNumber {
+                count: self.progress.results[at] + earlier,
+                salt: XxHash64::oneshot(self.progress.started.0, name.as_bytes()),
+                producer: self.producer(at, &step.positions),
+            };
+            OutputStart { number, accepted: self.progress.accepted[at].saturating_sub(earlier) }
+        };
+        (0_usize..).zip(&self.app.outputs).map(start).collect()
+    }
+
+    /// Delivers the results of a step if they are new, and moves the progress to its end.
+    async fn finish(&mut self, step: CalculatedStep, is_new: bool) -> Result<(), RunError> {
+        let CalculatedStep { bound, records, positions, watermark, results, outputs } = step;
         let metrics = &self.status.metrics;
-        metrics.state_memory.set(i64::try_from(engine.memory_bytes()).unwrap_or(i64::MAX));
         if is_new {
             metrics.records.inc_by(records as u64);
             self.report(&results);
             self.last_results = self.app.outputs.iter().map(|it| results.count(it)).sum();
-            self.deliver(results, &positions).await?;
+            self.deliver(results, outputs).await?;
             (self.progress.delivered, self.progress.positions) = (bound, positions.clone());
-            self.status.set_delivered(bound, engine.watermark().unwrap_or(to_signed(bound)));
+            self.status.set_delivered(bound, watermark.unwrap_or(to_signed(bound)));
         }
-        (self.engine, self.reached, self.positions) = (Some(engine), bound, Some(positions));
+        (self.reached, self.positions) = (bound, Some(positions));
         let reached = bound.max(self.progress.delivered);
         let behind = self.context.environment.clock.now().0.saturating_sub(reached.0);
         metrics.behind.set(i64::try_from(behind).unwrap_or(i64::MAX));
@@ -391,22 +450,12 @@ impl<'a> Runner<'a> {
     async fn deliver(
         &mut self,
         mut results: Results,
-        inputs: &BTreeMap<String, Position>,
+        outputs: Vec<(ResultNumber, Vec<StreamRecord>)>,
     ) -> Result<(), RunError> {
-        let (app, targets, status) =
-            (Arc::clone(&self.app), Arc::clone(&self.targets), self.status);
-        for (at, (output, target)) in app.outputs.iter().zip(targets.iter()).enumerate() {
-            let salt = XxHash64::oneshot(
-                self.progress.started.0,
-                format!("{}/{at}", self.settings.name).as_bytes(),
-            );
-            let first = ResultNumber {
-                count: self.progress.results[at],
-                salt,
-                producer: self.producer(at, inputs),
-            };
-            // The first ones can have been accepted before a restart.
-            while self.progress.accepted[at] < results.count(output) {
+        let app = Arc::clone(&self.app);
+        for (at, (first, records)) in outputs.into_iter().enumerate() {
+            self.put(at, records).await?;
+            while self.progress.accepted[at] < results.count(&app.outputs[at]) {
                 let (app, row) = (Arc::clone(&app), self.progress.accepted[at]);
                 let convert = move || {
                     let records = results.records_from(&app.outputs[at], row, first);
@@ -414,31 +463,35 @@ impl<'a> Runner<'a> {
                 };
                 let records;
                 (results, records) = self.engine_thread.run(convert).await??;
-                for part in target.requests(self.context, &records) {
-                    let mut put =
-                        Box::pin(target.put(self.context, &self.settings.name, status, part));
-                    let too_large = loop {
-                        tokio::select! {
-                            too_large = &mut put => break too_large,
-                            // The destination can be unavailable for long.
-                            () = tokio::time::sleep(SAVE_PAUSE), if self.is_changed => self.save_if_due().await?,
-                        }
-                    };
-                    status.metrics.rows.inc_by(part.len() as u64 - too_large);
-                    status.add_refusals(
-                        too_large,
-                        "a row is too large for its output",
-                        self.context.environment.clock.now(),
-                    );
-                    self.progress.accepted[at] += part.len() as u64;
-                    self.is_changed = true;
-                    self.save_if_due().await?;
-                }
+                self.put(at, records).await?;
             }
         }
         for (at, output) in app.outputs.iter().enumerate() {
             self.progress.accepted[at] -= results.count(output);
             self.progress.results[at] += results.count(output);
+        }
+        Ok(())
+    }
+
+    /// Puts the next records of an output, and counts them in the progress.
+    async fn put(&mut self, output: usize, records: Vec<StreamRecord>) -> Result<(), RunError> {
+        let (targets, status) = (Arc::clone(&self.targets), self.status);
+        let target = &targets[output];
+        for part in target.requests(self.context, &records) {
+            let mut put = Box::pin(target.put(self.context, &self.settings.name, status, part));
+            let too_large = loop {
+                tokio::select! {
+                    too_large = &mut put => break too_large,
+                    // The destination can be unavailable for long.
+                    () = tokio::time::sleep(SAVE_PAUSE), if self.is_changed => self.save_if_due().await?,
+                }
+            };
+            status.metrics.rows.inc_by(part.len() as u64 - too_large);
+            let now = self.context.environment.clock.now();
+            status.add_refusals(too_large, "a row is too large for its output", now);
+            self.progress.accepted[output] += part.len() as u64;
+            self.is_changed = true;
+            self.save_if_due().await?;
         }
         Ok(())
     }

@@ -69,7 +69,7 @@ pub(crate) struct StepReader {
 /// The task of a [`StepReader`], which ends when this is dropped.
 pub(crate) struct InputEvents {
     events: mpsc::Receiver<InputEvent>,
-    /// An event that was received, and could not be added to a step.
+    /// An event that was received, and is left for [`next`](Self::next).
     pending: Option<InputEvent>,
     task: AbortHandle,
 }
@@ -84,16 +84,23 @@ impl InputEvents {
         })
     }
 
-    /// Adds the next step to the last one from [`next`](Self::next), if it is already waiting.
-    pub(crate) fn merge_waiting_step(&mut self, step: &mut InputStep) {
-        match self.events.try_recv() {
-            Ok(InputEvent::Step(later)) => {
-                step.rows.extend(later.rows);
-                step.records += later.records;
-                step.is_repeatable &= later.is_repeatable;
-                (step.bound, step.positions) = (later.bound, later.positions);
+    /// The next step, if it is repeatable and already waiting.
+    pub(crate) fn take_waiting_step(&mut self) -> Option<InputStep> {
+        match self.pending.take().or_else(|| self.events.try_recv().ok())? {
+            InputEvent::Step(step) if step.is_repeatable => Some(step),
+            other => {
+                self.pending = Some(other);
+                None
             }
-            other => self.pending = other.ok(),
+        }
+    }
+
+    /// Adds [the waiting step](Self::take_waiting_step) to the one before it.
+    pub(crate) fn merge_waiting_step(&mut self, step: &mut InputStep) {
+        if let Some(later) = self.take_waiting_step() {
+            step.rows.extend(later.rows);
+            step.records += later.records;
+            (step.bound, step.positions) = (later.bound, later.positions);
         }
     }
 }
@@ -247,12 +254,23 @@ mod tests {
         }
         inputs.merge_waiting_step(&mut merged);
         inputs.merge_waiting_step(&mut merged);
+        assert!(inputs.take_waiting_step().is_none());
         assert_eq!((merged.bound, merged.records, merged.rows.len()), (UnixMillis(2), 6, 2));
         assert_eq!(merged.positions, step(2).positions);
         assert!(matches!(inputs.next().await, InputEvent::Failed(_)));
         assert!(matches!(
             inputs.next().await,
             InputEvent::Step(InputStep { bound: UnixMillis(3), .. })
+        ));
+        assert!(
+            sender
+                .try_send(InputEvent::Step(InputStep { is_repeatable: false, ..step(4) }))
+                .is_ok()
+        );
+        assert!(inputs.take_waiting_step().is_none());
+        assert!(matches!(
+            inputs.next().await,
+            InputEvent::Step(InputStep { bound: UnixMillis(4), .. })
         ));
     }
 }

@@ -8,7 +8,8 @@ use tokio::sync::{mpsc, oneshot};
 
 use crate::error::RunError;
 
-/// The thread ends after its last task when this is dropped, and after a panic.
+/// The thread ends after its last task when all clones of this are dropped, and after a panic.
+#[derive(Clone)]
 pub(crate) struct DedicatedThread {
     name: &'static str,
     tasks: mpsc::Sender<Box<dyn FnOnce() + Send>>,

@@ -139,10 +139,15 @@ impl Grouping {
         merge(&self.aggregators, group, later);
     }
 
-    /// The result of each function for a group.
-    pub(super) fn results(&self, group: &Group) -> Result<Vec<Scalar>, Fault> {
-        let result = |(aggregator, state): (&Aggregator, &State)| aggregator.result(state);
-        group.with_states(|states| self.aggregators.iter().zip(states).map(result).collect())
+    /// Replaces `results` by the result of each function for a group.
+    pub(super) fn results(&self, group: &Group, results: &mut Vec<Scalar>) -> Result<(), Fault> {
+        results.clear();
+        group.with_states(|states| {
+            for (aggregator, state) in self.aggregators.iter().zip(states) {
+                results.push(aggregator.result(state)?);
+            }
+            Ok(())
+        })
     }
 
     /// Returns a row with this time for each group, in the order of the keys.
@@ -217,9 +222,12 @@ impl<'a> GroupResults<'a> {
     }
 
     /// Adds a row with results that are known.
-    pub(super) fn add_results(&mut self, key: &[u8], results: Vec<Scalar>, time: i64) {
+    pub(super) fn add_results(&mut self, key: &[u8], results: &[Scalar], time: i64) {
         self.bytes += key.len() + results.iter().map(Scalar::heap_bytes).sum::<usize>();
-        self.columns.iter_mut().zip(results).for_each(|(column, result)| column.push(result));
+        self.columns
+            .iter_mut()
+            .zip(results)
+            .for_each(|(column, result)| column.push(result.clone()));
         self.times.push(time);
         self.keys.push(key.into());
     }

@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use arrow_array::{Array, BooleanArray};
 use serde::{Deserialize, Serialize};
-use smallvec::SmallVec;
 
 use super::groups::{Group, GroupResults, GroupRows, Grouping};
 use super::{Operator, Output, ValidParts};
@@ -49,29 +48,28 @@ impl RunningGroups {
     }
 }
 
-/// Adds the values of `DISTINCT` in a row to `seen`. `repeated` receives the calls that have seen their value before.
+/// Adds the values of `DISTINCT` in all rows to `seen`. Returns, for each call and row, whether the call has seen the value
+/// before. The list of a call without `DISTINCT` is empty.
 fn find_repeated(
     seen: &mut TtlState<bool>,
-    (read, row): (&GroupRows, usize),
-    now: i64,
-    repeated: &mut Vec<usize>,
-) -> StateResult {
-    repeated.clear();
-    let mut key = SmallVec::<u8, 128>::new();
-    for (call, values) in read.arguments.iter().enumerate() {
-        if let Values::Distinct(array, encoded) = values
-            && array.is_valid(row)
-        {
+    rows: &Rows,
+    read: &GroupRows,
+) -> StateResult<Vec<Vec<bool>>> {
+    let (mut repeated, mut key) = (vec![Vec::new(); read.arguments.len()], Vec::new());
+    for ((repeated, values), call) in repeated.iter_mut().zip(&read.arguments).zip(0_u32..) {
+        let Values::Distinct(array, encoded) = values else { continue };
+        repeated.resize(rows.len(), false);
+        let nulls = array.nulls();
+        for row in (0..rows.len()).filter(|row| nulls.is_none_or(|it| it.is_valid(*row))) {
             key.clear();
-            for part in [read.keys.key(row), &(call as u32).to_be_bytes(), encoded.row(row).data()]
-            {
-                key.extend(part);
-            }
-            let is_repeated = seen.update(&key, now, || false, |it| std::mem::replace(it, true))?;
-            repeated.extend(is_repeated.then_some(call));
+            key.extend_from_slice(read.keys.key(row));
+            key.extend_from_slice(&call.to_be_bytes());
+            key.extend_from_slice(encoded.row(row).data());
+            let now = rows.times.value(row);
+            repeated[row] = seen.update(&key, now, || false, |it| std::mem::replace(it, true))?;
         }
     }
-    Ok(())
+    Ok(repeated)
 }
 
 impl Operator for RunningGroups {
@@ -80,23 +78,25 @@ impl Operator for RunningGroups {
         let mut parts = ValidParts::new(rows);
         while let Some((rows, read)) = parts.next(out, |rows| grouping.read(rows)) {
             let (mut changes, mut are_retractions) = (GroupResults::new(grouping), Vec::new());
-            let mut repeated = Vec::new();
+            let (repeated, mut latest) = (find_repeated(seen, &rows, &read)?, Vec::new());
             for row in 0..rows.len() {
                 let (key, now) = (read.keys.key(row), rows.times.value(row));
-                find_repeated(seen, (&read, row), now, &mut repeated)?;
                 let new = || RunningGroup { group: grouping.group(), results: None };
                 groups.update(key, now, new, |RunningGroup { group, results }| {
-                    grouping.add_unless(group, &read, row, |call| repeated.contains(&call));
-                    match grouping.results(group) {
+                    let is_repeated = |call: usize| repeated[call].get(row) == Some(&true);
+                    grouping.add_unless(group, &read, row, is_repeated);
+                    match grouping.results(group, &mut latest) {
                         // The last result stays valid.
                         Err(fault) => out.fail(now, fault),
-                        Ok(new) if results.as_ref() == Some(&new) => {}
-                        Ok(new) => {
-                            let old = results.replace(new.clone()).map(|old| (old, true));
-                            for (values, is_retraction) in old.into_iter().chain([(new, false)]) {
-                                changes.add_results(key, values, now);
-                                are_retractions.push(is_retraction);
+                        Ok(()) if results.as_ref() == Some(&latest) => {}
+                        Ok(()) => {
+                            if let Some(old) = results {
+                                changes.add_results(key, old, now);
+                                are_retractions.push(true);
                             }
+                            changes.add_results(key, &latest, now);
+                            are_retractions.push(false);
+                            results.get_or_insert_default().clone_from(&latest);
                         }
                     }
                 })?;

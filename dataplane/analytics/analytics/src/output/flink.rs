@@ -122,7 +122,10 @@ impl TableWriter {
             is_plain,
         };
         let names: usize = relation.columns.iter().map(|column| column.name.len() + 8).sum();
-        let mut out = Vec::with_capacity(rows.bytes() + rows.len() * names + SHORT_BYTES);
+        let (start, end) = change_around_row(false, false);
+        let around = usize::from(self.is_changelog) * (start.len() + end.len());
+        let mut out =
+            Vec::with_capacity(rows.bytes() + rows.len() * (names + around) + SHORT_BYTES);
         let retractions = relation.retractions(rows);
         let ends = (0..rows.len()).map(|row| {
             match format {

@@ -33,8 +33,10 @@ strict_functions! {
     /// An empty text has no parts. An empty separator stands for white space.
     SPLIT_INDEX(text: texts, separator: texts, index: longs) -> collect_texts {
         let index = usize::try_from(index).ok().filter(|_| !text.is_empty());
-        let found = index.and_then(|index| match separator {
-            "" => text.split(char::is_whitespace).nth(index),
+        let found = index.and_then(|index| match separator.as_bytes() {
+            [] => text.split(char::is_whitespace).nth(index),
+            // The search for a text takes longer to prepare than a short text takes to read.
+            [byte] => text.split(|it| it == char::from(*byte)).nth(index),
             _ => text.split(separator).nth(index),
         });
         found.map(str::to_owned)
