@@ -7,7 +7,7 @@ use super::parser::Code;
 use super::{
     Dialect, Grouping, Item, JoinCondition, JoinKind, Query, Select, Source, SourceWindow,
 };
-use crate::error::SqlError;
+use crate::error::{NEEDS_FLINK, SqlError};
 
 /// The largest number of sources of a query.
 const SOURCES_MAX: usize = 32;
@@ -23,11 +23,15 @@ impl Code {
         while self.peek_word("UNION") {
             let span = self.span();
             if !self.take_words(&["UNION", "ALL"]) {
-                return Err(SqlError::new(
-                    "UNION removes repeated rows, which needs the end of a stream",
-                )
-                .at(span)
-                .hint("Write UNION ALL"));
+                let error = match self.dialect {
+                    Dialect::Flink => SqlError::new("UNION without ALL is not supported")
+                        .hint("Write UNION ALL, or SELECT DISTINCT * FROM (… UNION ALL …)"),
+                    _ => SqlError::new(
+                        "UNION removes repeated rows, which needs the end of a stream",
+                    )
+                    .hint("Write UNION ALL"),
+                };
+                return Err(error.at(span));
             }
             let next = self.nested(Code::query_part)?;
             query = match query {
@@ -37,6 +41,13 @@ impl Code {
                 }
                 first => Query::Union(vec![first, next]),
             };
+        }
+        if self.dialect == Dialect::Flink
+            && let Some(word) = ["INTERSECT", "EXCEPT"].into_iter().find(|it| self.peek_word(it))
+        {
+            return Err(SqlError::new(format!("{word} is not supported"))
+                .at(self.span())
+                .hint(format!("Use IN or EXISTS in WHERE. {NEEDS_FLINK}")));
         }
         Ok(if is_union { sorted_union(query, span) } else { query })
     }

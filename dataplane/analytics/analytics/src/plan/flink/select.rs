@@ -10,7 +10,7 @@ use super::table::ARRIVAL;
 use super::top::{limit_numbering, limit_top_rows};
 use super::window::{check_time, late_rows, mixed_times};
 use crate::aggregate::Aggregate;
-use crate::error::SqlError;
+use crate::error::{NEEDS_FLINK, SqlError};
 use crate::expression::{Expression, Node};
 use crate::operator::number::Numbering;
 use crate::operator::over::WindowFunction;
@@ -66,6 +66,13 @@ impl Catalog {
         binder.flink.group_keys = group_keys(select, &mut binder, kinds.len())?;
         let (mut items, _) = items(&select.items, &mut binder)?;
         let having = select.having.as_ref().map(|having| binder.bind(having)).transpose()?;
+        if let [_, second, ..] = select.order_by.as_slice() {
+            return Err(SqlError::new("ORDER BY with several keys is not supported")
+                .at(start(&second.expr))
+                .hint(format!(
+                    "Sort by the event time alone, or rank rows with ROW_NUMBER. {NEEDS_FLINK}"
+                )));
+        }
         let order = select.order_by.iter().map(|key| order_key(key, &mut binder));
         let order = order.collect::<Result<Vec<_>, SqlError>>()?;
         let is_grouped =

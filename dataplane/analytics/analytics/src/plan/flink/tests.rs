@@ -58,6 +58,10 @@ fn errors_say_what_to_write() {
         ("SELECT userId FROM clicks LIMIT 5".to_owned(), "cannot be limited"),
         ("SELECT userId FROM missing".to_owned(), "column 36: there is no stream missing"),
         ("SELECT userId FROM clicks ORDER BY userId".to_owned(), "only be sorted by its event time"),
+        ("SELECT userId AS u FROM clicks ORDER BY ts, u".to_owned(), "ORDER BY with several keys"),
+        ("SELECT userId FROM clicks UNION SELECT userId FROM clicks".to_owned(), "SELECT DISTINCT * FROM"),
+        ("(SELECT userId FROM clicks) EXCEPT ALL (SELECT userId FROM clicks)".to_owned(), "EXCEPT is not supported"),
+        ("SELECT userId FROM clicks INTERSECT SELECT userId FROM clicks".to_owned(), "Use IN or EXISTS"),
         ("SELECT LEAD(userId) OVER (ORDER BY ts) FROM clicks".to_owned(), "DENSE_RANK or LAG"),
         (
             "SELECT userId FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY id ORDER BY ts DESC) n FROM clicks) WHERE n = 1".to_owned(),
