@@ -41,6 +41,7 @@ const PURE: &[&str] = &[
     "aws-protocol",
     "columnar",
     "conversion-settings",
+    "date-pattern",
     "delivery-core",
     "function-events",
     "iceberg-table",

@@ -1,6 +1,7 @@
 //! Expressions that are evaluated on batches of rows.
 
 pub(crate) mod arguments;
+pub(crate) mod cast;
 pub(crate) mod compare;
 pub(crate) mod convert;
 pub(crate) mod datetime;
@@ -20,13 +21,15 @@ use arrow_array::{Array, ArrayRef, BooleanArray, Datum, UInt32Array};
 use arrow_schema::ArrowError;
 use arrow_select::filter::{filter, prep_null_mask_filter};
 use arrow_select::interleave::interleave;
+use arrow_select::nullif::nullif;
 use arrow_select::take;
 use serde::{Deserialize, Serialize};
 
 use crate::rows::{BATCH, Rows, Scalar, array, array_bytes, scalar};
 use crate::types::Type;
 use arguments::Arguments;
-use convert::{Conversion, convert};
+use cast::Conversion;
+use convert::convert;
 use in_list::ValueSet;
 
 const ROW_BYTES_MAX: usize = 64 << 20;
@@ -201,7 +204,7 @@ impl Expression {
                 // A NULL record has NULL fields.
                 let field = record.as_struct().column(*at);
                 let is_null = logic::is_null(&record);
-                Ok(Value::Array(arrow_select::nullif::nullif(field, &is_null)?))
+                Ok(Value::Array(nullif(field, &is_null)?))
             }
             Node::Aggregate(_) | Node::Window(_) => unreachable!("the plan replaces them"),
         }
@@ -416,6 +419,13 @@ fn case(
     otherwise: &Expression,
     rows: &Rows,
 ) -> Result<ArrayRef, Fault> {
+    // `FILTER` of an aggregate has this form. Its result cannot fail, so the rows need not be divided.
+    if let ([(condition, result)], Node::Literal(Scalar::Null)) = (branches, &otherwise.node)
+        && matches!(result.node, Node::Column(_) | Node::Literal(_))
+    {
+        let holds = condition.evaluate(rows)?.into_choice(rows.len());
+        return Ok(nullif(&result.array(rows)?, &logic::not(&holds))?);
+    }
     let mut choice = Choice::new(rows);
     for (condition, result) in branches {
         if choice.open.is_empty() {

@@ -16,7 +16,7 @@ use arrow_buffer::OffsetBuffer;
 
 use crate::avro::AvroType;
 use crate::csv::CsvSyntax;
-use crate::expression::convert::{self, Conversion, parse_exact, parsed};
+use crate::expression::cast::{self, Conversion, parse_exact, parsed};
 use crate::output::OutputFormat;
 use crate::relation::{Column, Relation};
 use crate::rows::{Rows, Scalar};
@@ -457,7 +457,7 @@ fn from_text(text: &str, column: &InputColumn) -> Result<Scalar, String> {
 
 /// Cuts a text that is too long, without an error, and pads one of a fixed length.
 fn fitted(text: &str, kind: &Type) -> Scalar {
-    convert::text(text.to_owned(), kind, Conversion::Assign).unwrap_or(Scalar::Null)
+    cast::text(text.to_owned(), kind, Conversion::Assign).unwrap_or(Scalar::Null)
 }
 
 /// Reads `X'7F'`.

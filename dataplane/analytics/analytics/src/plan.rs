@@ -33,7 +33,8 @@ use std::panic::resume_unwind;
 use std::thread;
 
 use crate::error::{SqlError, count};
-use crate::expression::convert::{Conversion, can_assign, can_cast};
+use crate::expression::cast::Conversion;
+use crate::expression::convert::{can_assign, can_cast};
 use crate::expression::{Expression, Node};
 use crate::relation::{Column, Relation};
 use crate::rows::Scalar;

@@ -1,76 +1,24 @@
 //! Dates and times without time zones, and their texts.
 
-mod formatter;
-mod pattern;
-
-use model::calendar::{date_of, days_before};
+use date_pattern::smart_millis;
+pub(crate) use model::calendar::DAY_MILLIS;
+use model::calendar::{TimeParts, date_of, days_before};
 
 use crate::types::Unit;
-
-pub(crate) use formatter::Formatter;
-pub(crate) use pattern::{LETTERS, Pattern};
-
-pub(crate) const DAY_MILLIS: i64 = 86_400_000;
 
 /// The time of day of a timestamp.
 pub(crate) fn time_of_day(millis: i64) -> i64 {
     millis.rem_euclid(DAY_MILLIS)
 }
 
-/// A point in time, split into its parts.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Parts {
-    pub(crate) year: i64,
-    /// From 1.
-    pub(crate) month: i64,
-    /// From 1.
-    pub(crate) day: i64,
-    pub(crate) hour: i64,
-    pub(crate) minute: i64,
-    pub(crate) second: i64,
-    pub(crate) milli: i64,
-}
-
-impl Parts {
-    pub(crate) const START: Parts =
-        Parts { year: 1970, month: 1, day: 1, hour: 0, minute: 0, second: 0, milli: 0 };
-
-    /// The parts of a time in milliseconds since 1970.
-    #[inline]
-    pub(crate) fn of(millis: i64) -> Parts {
-        // Small unsigned numbers are divided faster.
-        let time = millis.rem_euclid(DAY_MILLIS) as u32;
-        let (year, month, day) = date_of(millis.div_euclid(DAY_MILLIS));
-        let [hour, minute, second, milli] =
-            [time / 3_600_000, time / 60_000 % 60, time / 1_000 % 60, time % 1_000].map(i64::from);
-        Parts { year, month, day, hour, minute, second, milli }
-    }
-
-    /// The milliseconds since 1970. Parts beyond their range count on, so that month 13 is the next January.
-    pub(crate) fn millis(self) -> Option<i64> {
-        let months = self.year.checked_mul(12)?.checked_add(self.month.checked_sub(1)?)?;
-        // Far above all years that a time of 64 bits can have.
-        let months = Some(months).filter(|months| months.abs() < 12 * 1_000_000_000)?;
-        let days = days_before(months.div_euclid(12), months.rem_euclid(12) + 1);
-        let parts = [
-            (days.checked_add(self.day.checked_sub(1)?)?, DAY_MILLIS),
-            (self.hour, 3_600_000),
-            (self.minute, 60_000),
-            (self.second, 1_000),
-            (self.milli, 1),
-        ];
-        parts
-            .into_iter()
-            .try_fold(0_i64, |sum, (count, length)| sum.checked_add(count.checked_mul(length)?))
-    }
-}
-
 /// The start of the unit in which a time is.
 pub(crate) fn floor(millis: i64, unit: Unit) -> Option<i64> {
-    let parts = Parts::of(millis);
+    let parts = TimeParts::of(millis);
     match unit {
-        Unit::Month => Parts { year: parts.year, month: parts.month, ..Parts::START }.millis(),
-        Unit::Year => Parts { year: parts.year, ..Parts::START }.millis(),
+        Unit::Month => {
+            TimeParts { year: parts.year, month: parts.month, ..TimeParts::START }.millis()
+        }
+        Unit::Year => TimeParts { year: parts.year, ..TimeParts::START }.millis(),
         unit => unit.millis().and_then(|length| millis.div_euclid(length).checked_mul(length)),
     }
 }
@@ -81,10 +29,10 @@ pub(crate) fn ceil(millis: i64, unit: Unit) -> Option<i64> {
     if floor == millis {
         return Some(millis);
     }
-    let parts = Parts::of(floor);
+    let parts = TimeParts::of(floor);
     match unit {
-        Unit::Month => Parts { month: parts.month + 1, ..parts }.millis(),
-        Unit::Year => Parts { year: parts.year + 1, ..parts }.millis(),
+        Unit::Month => TimeParts { month: parts.month + 1, ..parts }.millis(),
+        Unit::Year => TimeParts { year: parts.year + 1, ..parts }.millis(),
         unit => unit.millis().and_then(|length| floor.checked_add(length)),
     }
 }
@@ -106,7 +54,7 @@ const DIGIT_PAIRS: [[u8; 2]; 100] = {
 
 /// Appends [`timestamp_text`], without an allocation.
 pub(crate) fn write_timestamp(millis: i64, out: &mut Vec<u8>) {
-    let Parts { year, month, day, hour, minute, second, milli } = Parts::of(millis);
+    let TimeParts { year, month, day, hour, minute, second, milli } = TimeParts::of(millis);
     if !(0..10_000).contains(&year) {
         return out.extend_from_slice(timestamp_text(millis).as_bytes());
     }
@@ -156,13 +104,13 @@ pub(crate) fn parse_timestamp(text: &[u8]) -> Option<i64> {
 
 /// `2024-05-06`
 pub(crate) fn date_text(millis: i64) -> String {
-    let Parts { year, month, day, .. } = Parts::of(millis);
+    let TimeParts { year, month, day, .. } = TimeParts::of(millis);
     format!("{year:04}-{month:02}-{day:02}")
 }
 
 /// `10:00:00.000`
 pub(crate) fn time_text(millis: i64) -> String {
-    let Parts { hour, minute, second, milli, .. } = Parts::of(millis);
+    let TimeParts { hour, minute, second, milli, .. } = TimeParts::of(millis);
     format!("{hour:02}:{minute:02}:{second:02}.{milli:03}")
 }
 
@@ -178,17 +126,18 @@ pub(crate) fn parse(text: &str) -> Option<i64> {
     };
     let parts = parts_of(date, time)?;
     // A part beyond its range is an error here.
-    parts.millis().filter(|millis| Parts::of(*millis) == parts)
+    parts.millis().filter(|millis| TimeParts::of(*millis) == parts)
 }
 
 /// Reads `yyyy-MM-dd[ HH:mm:ss[.S]]` as `CAST` of Flink does.
 pub(crate) fn parse_sql_timestamp(text: &str) -> Option<i64> {
-    formatter::smart_millis(sql_parts(text)?)
+    smart_millis(sql_parts(text)?)
 }
 
 /// Reads the same form as Java's `Timestamp.valueOf` does. Hours, and days up to 31, count on beyond their range.
 pub(crate) fn parse_leniently(text: &str) -> Option<i64> {
-    let is_date = |parts: &Parts| (1..=12).contains(&parts.month) && (1..=31).contains(&parts.day);
+    let is_date =
+        |parts: &TimeParts| (1..=12).contains(&parts.month) && (1..=31).contains(&parts.day);
     sql_parts(text.trim()).filter(is_date)?.millis()
 }
 
@@ -199,14 +148,14 @@ pub(crate) fn parse_start_as_date(text: &str) -> Option<i64> {
     parse(&(date.to_owned() + &"-1".repeat(missing)))
 }
 
-fn sql_parts(text: &str) -> Option<Parts> {
+fn sql_parts(text: &str) -> Option<TimeParts> {
     let (date, time) = text.split_once(' ').map_or((text, None), |(date, it)| (date, Some(it)));
     parts_of(Some(date), time).filter(|_| date.find('-') == Some(4))
 }
 
 /// The numbers of a date and a time, also if they are beyond their range.
-fn parts_of(date: Option<&str>, time: Option<&str>) -> Option<Parts> {
-    let mut parts = Parts::START;
+fn parts_of(date: Option<&str>, time: Option<&str>) -> Option<TimeParts> {
+    let mut parts = TimeParts::START;
     if let Some(date) = date {
         [parts.year, parts.month, parts.day] = numbers(date, '-')?;
     }

@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use date_pattern::Moment;
 use jiff::Timestamp;
 use jiff::tz::{AmbiguousOffset, Offset, TimeZone};
 
@@ -39,10 +40,16 @@ impl Zone {
         millis(self.rules.to_offset(timestamp(instant)))
     }
 
-    /// A short name such as `CEST`, if the zone has one at this time.
-    pub(crate) fn abbreviation(&self, instant: i64) -> Option<String> {
-        let name = self.rules.to_offset_info(timestamp(instant)).abbreviation().to_owned();
-        name.starts_with(char::is_alphabetic).then_some(name)
+    pub(crate) fn moment(&self, instant: i64) -> Moment {
+        let info = self.rules.to_offset_info(timestamp(instant));
+        let abbreviation =
+            Some(info.abbreviation()).filter(|it| it.starts_with(char::is_alphabetic));
+        Moment {
+            local_millis: instant.saturating_add(millis(info.offset())),
+            offset_seconds: info.offset().seconds(),
+            zone_abbreviation: abbreviation.map(str::to_owned),
+            zone_name: self.name.to_string(),
+        }
     }
 
     pub(crate) fn local(&self, instant: i64) -> i64 {

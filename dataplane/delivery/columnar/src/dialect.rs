@@ -17,9 +17,9 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use conversion_settings::{JsonDialect, OpenXJson};
+use date_pattern::JodaPattern;
 
 use crate::error::ConversionError;
-use crate::joda::JodaPattern;
 use crate::number::{parse_decimal, parse_integer, parse_integer_or_hex};
 use crate::table_values;
 use crate::timestamp::{self, MICROS_PER_DAY};
@@ -245,7 +245,7 @@ impl Dialect {
     fn formatted_timestamp(&self, text: &str) -> Option<i64> {
         self.timestamp_formats.iter().find_map(|format| match format {
             TimestampFormat::Millis => timestamp::parse_millis(text),
-            TimestampFormat::Pattern(pattern) => pattern.read(text),
+            TimestampFormat::Pattern(pattern) => pattern.read(text).and_then(timestamp::in_range),
         })
     }
 }

@@ -15,7 +15,6 @@ mod convert;
 mod dialect;
 mod error;
 mod hive_type;
-mod joda;
 mod nulls;
 mod number;
 mod orc_file;

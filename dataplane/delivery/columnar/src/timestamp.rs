@@ -1,6 +1,6 @@
 //! Dates and timestamps without a time zone. All input and output is in UTC.
 
-use model::calendar::{days_before, days_in_month};
+use model::calendar::day_of;
 
 use crate::number::{parse_decimal, parse_integer};
 
@@ -50,23 +50,6 @@ pub(crate) fn parse_time(text: &str) -> Option<i64> {
     let mut cursor = Cursor { rest: text.as_bytes() };
     let micros = cursor.time()?;
     cursor.rest.is_empty().then_some(micros)
-}
-
-/// Returns the days since 1970 for a date of the Gregorian calendar, whose rules are applied to all years.
-pub(crate) fn day_of(year: i64, month: i64, day: i64) -> Option<i64> {
-    if !(1..=9999).contains(&year) || !(1..=12).contains(&month) {
-        return None;
-    }
-    if day < 1 || days_in_month(year, month) < day {
-        return None;
-    }
-    Some(days_before(year, month) + day - 1)
-}
-
-/// The same as [`day_of`], for the number of the day in its year.
-pub(crate) fn day_of_year(year: i64, day: i64) -> Option<i64> {
-    let days = if days_in_month(year, 2) == 29 { 366 } else { 365 };
-    (1..=days).contains(&day).then_some(day_of(year, 1, 1)? + day - 1)
 }
 
 /// Returns `micros` if the year has at most four digits.
@@ -269,8 +252,6 @@ mod tests {
         ] {
             assert_eq!(parse_date(text), want, "{text}");
         }
-        assert_eq!(day_of_year(2024, 366), day_of(2024, 12, 31));
-        assert_eq!(day_of_year(2023, 366), None);
     }
 
     proptest! {

@@ -14,7 +14,6 @@ pub mod compaction;
 mod compression;
 mod id;
 mod naming;
-mod pattern;
 pub mod redshift;
 mod refused;
 pub mod search;
@@ -26,7 +25,6 @@ mod zip;
 pub use compression::{OBJECT_BYTES_MAX, ObjectWriter, WriteError, content_encoding};
 pub use id::{ObjectId, PartitionKeys};
 pub use naming::{KEY_BYTES_MAX, ManifestUse, Naming, NamingError, ParsedKey};
-pub use pattern::PatternProblem;
 pub use refused::{CatalogTable, ErrorOutputType, Refusal, RefusedRecord};
 pub use snappy::{SNAPPY_MAGIC_BYTES, is_snappy_for_java};
 pub use template::{

@@ -26,6 +26,7 @@ use jaq_core::load::parse::Def;
 use jaq_core::load::{Arena, File, Loader};
 use jaq_core::{Compiler, Ctx, DataT, Exn, Filter, Lut, Vars};
 use jaq_json::{Val, read};
+use json_scanner::Nesting;
 use model::UnixMillis;
 
 use self::meter::Stopped;
@@ -198,40 +199,31 @@ fn parse(data: &[u8]) -> Result<Val, String> {
 
 /// Checks the limits before the interpreter's recursive parser reads `data`.
 fn check(data: &[u8]) -> Result<(), String> {
-    let mut depth = 0_usize;
+    let mut nesting = Nesting::default();
     let mut values = 0_usize;
     let mut number_bytes = 0;
     let mut bytes = data.iter();
     while let Some(byte) = bytes.next() {
+        nesting.push(*byte);
+        if nesting.is_in_string {
+            continue;
+        }
         number_bytes = if byte.is_ascii_digit() { number_bytes + 1 } else { 0 };
         if NUMBER_BYTES_MAX < number_bytes {
             return Err(format!("a number of more than {NUMBER_BYTES_MAX} digits"));
         }
         match byte {
-            // Skips the rest of the string, including escaped characters.
-            b'"' => {
-                while let Some(byte) = bytes.next().filter(|byte| **byte != b'"') {
-                    if *byte == b'\\' {
-                        bytes.next();
-                    }
-                }
-            }
             // The interpreter's parser skips comments.
             b'#' => {
                 bytes.find(|byte| **byte == b'\n');
             }
-            b'[' | b'{' => {
-                depth += 1;
-                values += 1;
-            }
-            b']' | b'}' => depth = depth.saturating_sub(1),
-            b',' | b':' => values += 1,
+            b'[' | b'{' | b',' | b':' => values += 1,
             _ => {}
         }
         if VALUES_MAX < values {
             return Err(format!("JSON of more than {VALUES_MAX} values"));
         }
-        if DEPTH_MAX < depth {
+        if DEPTH_MAX < nesting.depth {
             return Err(format!("JSON that is nested deeper than {DEPTH_MAX} levels"));
         }
     }

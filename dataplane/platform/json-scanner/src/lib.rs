@@ -5,8 +5,12 @@
 
 #![expect(clippy::missing_errors_doc, reason = "the only error is invalid JSON")]
 
+mod escape;
+mod nesting;
 mod short_number;
 
+pub use escape::read_escape;
+pub use nesting::Nesting;
 use short_number::{short_double, short_integer};
 
 /// The deepest nesting of a record.
@@ -321,45 +325,13 @@ impl<'a> Scanner<'a> {
     }
 
     fn escape(&mut self) -> Result<char, SyntaxError> {
-        let escaped = self.bytes.get(self.at + 1).copied();
-        let found = match escaped {
-            Some(b'"' | b'\\' | b'/') => escaped.map_or('"', char::from),
-            Some(b'b') => '\u{8}',
-            Some(b'f') => '\u{c}',
-            Some(b'n') => '\n',
-            Some(b'r') => '\r',
-            Some(b't') => '\t',
-            Some(b'u') => return self.unicode_escape(),
-            _ => return Err(self.error("unknown escape in a string")),
-        };
-        self.at += 2;
-        Ok(found)
-    }
-
-    /// Reads `\u` and four digits, or two of them for characters beyond 16 bits. A single surrogate is refused,
-    /// because it is not a character.
-    fn unicode_escape(&mut self) -> Result<char, SyntaxError> {
-        const WHAT: &str = "wrong \\u escape in a string";
-        let first = self.hex_escape().ok_or(SyntaxError { position: self.at, what: WHAT })?;
-        if let Some(found) = char::from_u32(first) {
-            return Ok(found);
-        }
-        let second = self.hex_escape().filter(|second| (0xdc00..0xe000).contains(second));
-        let both = match second {
-            Some(second) if first < 0xdc00 => 0x10000 + ((first - 0xd800) << 10) + second - 0xdc00,
-            _ => return Err(self.error(WHAT)),
-        };
-        char::from_u32(both).ok_or(SyntaxError { position: self.at, what: WHAT })
-    }
-
-    fn hex_escape(&mut self) -> Option<u32> {
-        let digits = self.bytes.get(self.at..self.at + 6)?.strip_prefix(b"\\u")?;
-        let mut value = 0;
-        for digit in digits {
-            value = value * 16 + char::from(*digit).to_digit(16)?;
-        }
-        self.at += 6;
-        Some(value)
+        let rest = &self.bytes[self.at..];
+        let (character, length) = read_escape(rest).ok_or_else(|| match rest {
+            [_, b'u', ..] => self.error("wrong \\u escape in a string"),
+            _ => self.error("unknown escape in a string"),
+        })?;
+        self.at += length;
+        Ok(character)
     }
 
     #[inline]

@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 
 use bytes::Bytes;
+use json_scanner::read_escape;
 
 use crate::kpl::{UserRecord, deaggregate};
 use crate::{compression, logs};
@@ -38,7 +39,7 @@ pub(crate) fn unescape(text: &str, is_wanted: impl Fn(char) -> bool) -> String {
     let (mut out, mut rest) = (String::with_capacity(text.len()), text);
     while let Some(start) = rest.find('\\') {
         out.push_str(&rest[..start]);
-        let (character, length) = escape(&rest[start..]).unwrap_or(('\\', 1));
+        let (character, length) = read_escape(&rest.as_bytes()[start..]).unwrap_or(('\\', 1));
         match is_wanted(character) {
             true => out.push(character),
             false => out.push_str(&rest[start..start + length]),
@@ -46,24 +47,6 @@ pub(crate) fn unescape(text: &str, is_wanted: impl Fn(char) -> bool) -> String {
         rest = &rest[start + length..];
     }
     out + rest
-}
-
-/// The character of the escape at the start of a text, and the length of the escape.
-fn escape(text: &str) -> Option<(char, usize)> {
-    let unit = |at: usize| u16::from_str_radix(text.get(at..at + 6)?.strip_prefix("\\u")?, 16).ok();
-    let character = match *text.as_bytes().get(1)? {
-        same @ (b'"' | b'\\' | b'/') => same.into(),
-        b'b' => '\u{8}',
-        b'f' => '\u{c}',
-        b'n' => '\n',
-        b'r' => '\r',
-        b't' => '\t',
-        _ => {
-            let character = char::decode_utf16([0, 6].into_iter().map_while(unit)).next()?.ok()?;
-            return Some((character, 6 * character.len_utf16()));
-        }
-    };
-    Some((character, 2))
 }
 
 #[cfg(test)]

@@ -7,7 +7,6 @@
 mod boundaries;
 pub mod calendar;
 mod clock_jump;
-pub mod date_pattern;
 mod delivery;
 mod digits;
 mod format_level;

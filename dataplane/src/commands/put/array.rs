@@ -3,6 +3,8 @@
 use std::collections::VecDeque;
 use std::io::{self, BufRead, BufReader, Read};
 
+use json_scanner::Nesting;
+
 use super::json;
 use super::lines::{BYTE_ORDER_MARK, LINE_BYTES_MAX};
 
@@ -17,9 +19,7 @@ pub(super) struct ArrayLines<R> {
 /// Finds the ends of elements. Their syntax is checked later, as that of any line.
 #[derive(Default)]
 struct Splitter {
-    depth: usize,
-    is_in_string: bool,
-    is_escaped: bool,
+    nesting: Nesting,
     /// The last byte that was no space, and whether spaces have followed it.
     last: u8,
     has_space: bool,
@@ -78,7 +78,7 @@ impl<R: Read> Read for ArrayLines<R> {
             self.splitter.error.map_or(Ok(()), |error| Err(io::Error::other(error)))?;
             let bytes = self.source.fill_buf()?;
             let length = bytes.len();
-            match (length, self.splitter.depth) {
+            match (length, self.splitter.nesting.depth) {
                 (0, 0) => return Ok(0),
                 (0, _) => return Err(io::Error::other("the array is not closed")),
                 _ => self.splitter.push(bytes, &mut self.out),
@@ -95,12 +95,12 @@ impl Splitter {
     }
 
     fn push_byte(&mut self, byte: u8, out: &mut VecDeque<u8>) -> Result<(), &'static str> {
-        if self.is_in_string {
+        let Nesting { depth, is_in_string, .. } = self.nesting;
+        self.nesting.push(byte);
+        if is_in_string {
             if byte == b'\n' || byte == b'\r' {
                 return Err("a string is not closed in its line");
             }
-            self.is_in_string = self.is_escaped || byte != b'"';
-            self.is_escaped = !self.is_escaped && byte == b'\\';
             out.push_back(byte);
             return Ok(());
         }
@@ -109,7 +109,7 @@ impl Splitter {
             return Ok(());
         }
         let is_punctuation = |byte: u8| b"[]{},:".contains(&byte);
-        match (self.depth, byte) {
+        match (depth, byte) {
             (0, b'[') => {}
             (0, _) => return Err("text follows the end of the array"),
             (1, b',' | b']') => out.push_back(b'\n'),
@@ -118,11 +118,6 @@ impl Splitter {
                 out.extend([b' ', byte])
             }
             _ => out.push_back(byte),
-        }
-        match byte {
-            b'[' | b'{' => self.depth += 1,
-            b']' | b'}' => self.depth -= 1,
-            _ => self.is_in_string = byte == b'"',
         }
         (self.last, self.has_space) = (byte, false);
         Ok(())

@@ -142,7 +142,12 @@ fn resolve(
         "crate" => at.clear(),
         "super" | "self" => {}
         child if files[from].children.contains(child) => {}
-        _ => return None,
+        // A name that the file has imported, such as a module. `use name::name` imports from another crate.
+        name => {
+            let import = files[from].exports.get(name).filter(|it| it[0] != name)?;
+            let whole = [import, &path[1..]].concat();
+            return (depth < DEPTH_MAX).then(|| resolve(files, from, &whole, depth + 1))?;
+        }
     }
     while let Some(keyword) = rest.next_if(|part| matches!(&***part, "crate" | "self" | "super")) {
         if keyword == "super" {

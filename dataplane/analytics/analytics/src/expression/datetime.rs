@@ -1,12 +1,14 @@
 //! Functions of dates, times and intervals, which are milliseconds.
 
 use arrow_array::{ArrayRef, Decimal128Array, Int64Array};
+use date_pattern::{Moment, SimpleDateFormat};
+use model::calendar::TimeParts;
 use std::sync::Arc;
 
 use super::arguments::Arguments;
 use super::digits::too_large;
 use super::{Fault, Function, quoted};
-use crate::time::{self, Parts, Pattern, time_of_day};
+use crate::time::{self, time_of_day};
 use crate::types::{Type, Unit};
 
 /// `FLOOR(time TO unit)`. The second argument is the position of the unit in [`UNITS`].
@@ -25,7 +27,7 @@ pub(crate) static EXTRACT: Function = Function {
     name: "EXTRACT",
     run: |arguments| {
         to_unit(arguments, |millis, unit| {
-            let parts = Parts::of(millis);
+            let parts = TimeParts::of(millis);
             Some(match unit {
                 Unit::Year => parts.year,
                 Unit::Month => parts.month,
@@ -53,7 +55,7 @@ pub(crate) static READ: Function = Function {
     name: "CHAR_TO_TIMESTAMP",
     run: |arguments| {
         let (patterns, texts) = (arguments.texts(0), arguments.texts(1));
-        let mut compiled = Compiled::new(Pattern::parse);
+        let mut compiled = Compiled::new(SimpleDateFormat::parse);
         arguments.collect::<Int64Array, _>(|row| {
             let Some((pattern, text)) = patterns.get(row).zip(texts.get(row)) else {
                 return Ok(None);
@@ -81,10 +83,14 @@ fn seconds(arguments: &Arguments<'_>, part: impl Fn(i64) -> i64) -> Result<Array
 
 fn write(arguments: &Arguments<'_>, null: Option<&str>) -> Result<ArrayRef, Fault> {
     let (patterns, times) = (arguments.texts(0), arguments.longs(1));
-    let mut compiled = Compiled::new(Pattern::parse);
+    let mut compiled = Compiled::new(SimpleDateFormat::parse);
     arguments.collect_texts(|row| {
         let Some(pattern) = patterns.get(row) else { return Ok(None) };
-        let written = times.get(row).map(|millis| Ok(compiled.get(pattern)?.write(millis)));
+        let written = times.get(row).map(|millis| {
+            let mut text = String::new();
+            compiled.get(pattern)?.write(&Moment::in_utc(millis), &mut text);
+            Ok(text)
+        });
         written.transpose().map(|text| text.or_else(|| null.map(str::to_owned)))
     })
 }

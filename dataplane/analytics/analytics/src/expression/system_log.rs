@@ -1,9 +1,10 @@
 //! The times in lines of the system log, which have no year.
 
 use arrow_array::LargeStringArray;
+use model::calendar::TimeParts;
 
 use super::Function;
-use crate::time::{Parts, date_text};
+use crate::time::date_text;
 
 const MONTHS: [&str; 12] =
     ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
@@ -23,10 +24,10 @@ fn with_full_date(line: &str, now: i64) -> Option<String> {
     let (name, rest) = line.split_once(' ')?;
     let (day, rest) = rest.trim_start().split_once(' ')?;
     let month = (1..).zip(MONTHS).find(|(_, known)| *known == name)?.0;
-    let now = Parts::of(now);
+    let now = TimeParts::of(now);
     // A line from December that arrives in January is from the last year.
     let year = now.year - i64::from(now.month + 1 < month);
-    let date = Parts { year, month, day: day.parse::<u8>().ok()?.into(), ..Parts::START };
-    let millis = date.millis().filter(|millis| Parts::of(*millis) == date)?;
+    let date = TimeParts { year, month, day: day.parse::<u8>().ok()?.into(), ..TimeParts::START };
+    let millis = date.millis().filter(|millis| TimeParts::of(*millis) == date)?;
     Some(format!("{} {rest}", date_text(millis)))
 }

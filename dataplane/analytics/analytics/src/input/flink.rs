@@ -3,7 +3,7 @@
 use base64_simd::STANDARD;
 
 use super::{InputColumn, mismatch};
-use crate::expression::convert::{parse_exact, parsed};
+use crate::expression::cast::{parse_exact, parsed};
 use crate::expression::decimal_digits::DecimalDigits;
 use crate::expression::flink::cast::{exact_number, float};
 use crate::expression::flink::json::compact;

@@ -1,6 +1,7 @@
 //! Finds the functions that calls name.
 
 use arrow_array::{ArrayRef, Datum};
+use date_pattern::SimpleDateFormat;
 use sqlparser::ast::{
     DuplicateTreatment, Expr, FunctionArg, FunctionArgExpr, FunctionArguments, NullTreatment,
 };
@@ -16,12 +17,12 @@ use super::{UserFunction, log_parse};
 use crate::aggregate::{Aggregate, AggregateCall};
 use crate::error::{SqlError, count};
 use crate::expression::arguments::without_quotes;
-use crate::expression::convert::Conversion;
+use crate::expression::cast::Conversion;
 use crate::expression::{Expression, Fault, Function, Node, compare, datetime, number, text};
 use crate::operator::over::WindowFunction;
 use crate::rows::Scalar;
 use crate::sql::Dialect;
-use crate::time::{LETTERS, Pattern, time_of_day};
+use crate::time::time_of_day;
 use crate::types::{DECIMAL_PRECISION, STRING, TEXT_LENGTH_MAX, Type};
 
 /// Returns its argument, whose type is another one in the same form.
@@ -458,10 +459,11 @@ fn check_patterns(name: &str, values: &[Expression]) -> Result<(), SqlError> {
     if (name.ends_with("_TO_CHAR") || name == "CHAR_TO_TIMESTAMP")
         && let Some(pattern) = constant(0)
     {
-        Pattern::parse(pattern).map_err(|letter| {
+        SimpleDateFormat::parse(pattern).map_err(|letter| {
             SqlError::new(format!("the letter {letter} has no meaning in the pattern '{pattern}'"))
                 .hint(format!(
-                    "The letters with a meaning are {LETTERS}. Text is in two single quotes"
+                    "The letters with a meaning are {}. Text is in two single quotes",
+                    SimpleDateFormat::LETTERS
                 ))
         })?;
     }

@@ -4,7 +4,7 @@ use sqlparser::ast::{DateTimeField, Expr, Interval, TypedString, Value};
 
 use super::type_of;
 use crate::error::SqlError;
-use crate::expression::convert::{parse_decimal, parsed};
+use crate::expression::cast::{parse_decimal, parsed};
 use crate::expression::{Expression, Node, datetime};
 use crate::rows::Scalar;
 use crate::types::{DECIMAL_PRECISION, TEXT_LENGTH_MAX, Type, Unit};

@@ -6,7 +6,8 @@ use sqlparser::ast::{BinaryOperator, CeilFloorKind, DateTimeField, UnaryOperator
 
 use super::literal::unit_of;
 use crate::error::SqlError;
-use crate::expression::convert::{Conversion, can_cast};
+use crate::expression::cast::Conversion;
+use crate::expression::convert::can_cast;
 use crate::expression::in_list::ValueSet;
 use crate::expression::{Expression, Function, Node, compare, datetime, number, text};
 use crate::rows::{Scalar, array};

@@ -1,7 +1,7 @@
 //! Finds the types that hold the values of a member.
 
 use super::member::{Guess, Member};
-use crate::expression::convert::parse_decimal;
+use crate::expression::cast::parse_decimal;
 use crate::input::{exact_double, is_code, parse_time};
 use crate::time;
 use crate::types::{DECIMAL_PRECISION, TEXT_LENGTH_MAX, Type};

@@ -2,6 +2,7 @@
 //! `<stream>-<version>-<yyyy>-<MM>-<dd>-<HH>-<mm>-<ss>-<uuid><extension>`.
 
 use conversion_settings::FileFormat;
+use date_pattern::Moment;
 use model::UnixMillis;
 use resource_rules::delivery::{ObjectLayout, TableErrorPrefix};
 use resources::delivery_stream::ObjectCompression;
@@ -9,7 +10,7 @@ use resources::delivery_stream::ObjectCompression;
 use super::id::{ObjectId, Seed};
 use super::refused::ErrorOutputType;
 use super::template::{Evaluation, KeyError, Template, TemplateError};
-use super::time::{Moment, Zone};
+use super::time::{Zone, local_time};
 
 /// The maximum length of keys in S3, Google Cloud Storage and Azure.
 pub const KEY_BYTES_MAX: usize = 1_024;
@@ -102,7 +103,7 @@ impl Naming {
         arrival: UnixMillis,
         purpose: &str,
     ) -> Result<String, KeyError> {
-        let moment = Moment::new(arrival, &self.zone);
+        let moment = self.zone.moment(arrival);
         let seed = Seed::of(id, purpose);
         let prefix = self.prefix.value(&Evaluation { id, seed, moment: &moment, output: None })?;
         self.complete(prefix, id.version, &moment, seed, &self.extension)
@@ -120,7 +121,7 @@ impl Naming {
         output: ErrorOutputType,
         table: Option<&TableErrorPrefix>,
     ) -> Result<String, KeyError> {
-        let moment = Moment::new(arrival, &self.zone);
+        let moment = self.zone.moment(arrival);
         let (template, purpose, below) = match table {
             None => (None, "", ""),
             Some(TableErrorPrefix::Appended(text)) => (None, "", text.as_str()),
@@ -147,12 +148,12 @@ impl Naming {
         arrival: UnixMillis,
         purpose: ManifestUse,
     ) -> Result<String, KeyError> {
-        let moment = Moment::new(arrival, &self.zone);
+        let moment = self.zone.moment(arrival);
         let folder = match purpose {
             ManifestUse::Load => "manifests/",
             ManifestUse::Failed => "errors/manifests/",
         };
-        let local = moment.local.strftime("%Y/%m/%d/%H/");
+        let local = local_time(&moment).strftime("%Y/%m/%d/%H/");
         let prefix = format!("{}{folder}{local}", self.plain_prefix);
         self.complete(prefix, id.version, &moment, Seed::of(id, folder), "")
     }
@@ -194,7 +195,7 @@ impl Naming {
         extension: &str,
     ) -> Result<String, KeyError> {
         let (stream, uuid) = (&self.stream, seed.uuid());
-        let local = moment.local.strftime("%Y-%m-%d-%H-%M-%S");
+        let local = local_time(moment).strftime("%Y-%m-%d-%H-%M-%S");
         key.push_str(&format!("{stream}-{version}-{local}-{uuid}{extension}"));
         let bytes = key.len();
         if bytes <= KEY_BYTES_MAX { Ok(key) } else { Err(KeyError::KeyTooLong { bytes }) }

@@ -1,9 +1,10 @@
 //! Names of indexes, and ids of records in error documents.
 
+use date_pattern::Week;
 use model::{Origin, UnixMillis};
 use resources::delivery_stream::IndexRotation;
 
-use super::time::{Week, utc};
+use super::time::{utc, utc_week};
 
 /// Returns the index for a record that arrived at `arrival`.
 #[must_use]
@@ -14,7 +15,7 @@ pub fn index_name(index: &str, rotation: IndexRotation, arrival: UnixMillis) -> 
         IndexRotation::OneHour => format!("{index}-{}", at.strftime("%Y-%m-%d-%H")),
         IndexRotation::OneDay => format!("{index}-{}", at.strftime("%Y-%m-%d")),
         IndexRotation::OneWeek => {
-            let Week { year, number } = Week::of(at.date());
+            let Week { year, number } = utc_week(arrival);
             format!("{index}-{year:04}-w{number:02}")
         }
         IndexRotation::OneMonth => format!("{index}-{}", at.strftime("%Y-%m")),

@@ -6,12 +6,12 @@
 
 use std::fmt;
 
+use date_pattern::{DateTimeFormatter, Moment, PatternProblem};
 use model::UnixMillis;
 
 use super::id::{ObjectId, Seed};
-use super::pattern::{Pattern, PatternProblem};
 use super::refused::ErrorOutputType;
-use super::time::{Moment, Zone};
+use super::time::Zone;
 
 /// AWS's maximum length of a prefix before its evaluation.
 pub const PREFIX_CHARS_MAX: usize = 1_024;
@@ -31,7 +31,7 @@ pub struct Template {
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Part {
     Text(String),
-    Time(Pattern),
+    Time(DateTimeFormatter),
     RandomString,
     ErrorOutputType,
     Key { source: KeySource, name: String },
@@ -207,7 +207,7 @@ impl Template {
         output: Option<ErrorOutputType>,
     ) -> Result<String, KeyError> {
         let purpose = output.map_or("", ErrorOutputType::name);
-        let moment = Moment::new(arrival, zone);
+        let moment = zone.moment(arrival);
         self.value(&Evaluation { id, seed: Seed::of(id, purpose), moment: &moment, output })
     }
 
@@ -217,7 +217,7 @@ impl Template {
         for part in &self.parts {
             match part {
                 Part::Text(text) => prefix.push_str(text),
-                Part::Time(pattern) => pattern.format(of.moment, &mut prefix),
+                Part::Time(pattern) => pattern.write(of.moment, &mut prefix),
                 Part::RandomString => {
                     prefix.push_str(&of.seed.random_string(random_strings));
                     random_strings += 1;
@@ -314,13 +314,15 @@ fn expression(inside: &str) -> Result<Part, (usize, TemplateProblem)> {
     match (namespace, value) {
         ("firehose", "random-string") => Ok(Part::RandomString),
         ("firehose", "error-output-type") => Ok(Part::ErrorOutputType),
-        ("timestamp", pattern) if !pattern.is_empty() => match Pattern::parse(pattern) {
-            Ok(pattern) => Ok(Part::Time(pattern)),
-            Err(error) => {
-                let offset = "!{timestamp:".len() + error.position;
-                Err((offset, TemplateProblem::Time(error.problem)))
+        ("timestamp", pattern) if !pattern.is_empty() => {
+            match DateTimeFormatter::parse_strictly(pattern) {
+                Ok(pattern) => Ok(Part::Time(pattern)),
+                Err(error) => {
+                    let offset = "!{timestamp:".len() + error.position;
+                    Err((offset, TemplateProblem::Time(error.problem)))
+                }
             }
-        },
+        }
         ("partitionKeyFromQuery", name) if !name.is_empty() => Ok(key(KeySource::Query)),
         ("partitionKeyFromLambda", name) if !name.is_empty() => Ok(key(KeySource::Lambda)),
         _ => Err((0, TemplateProblem::Unknown { inside: inside.to_owned() })),

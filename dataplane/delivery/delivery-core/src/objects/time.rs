@@ -1,9 +1,11 @@
-//! Instants in a time zone, and weeks as counted in the United States.
+//! Instants in a time zone.
 
-use jiff::Timestamp;
-use jiff::civil::{Date, DateTime};
+use date_pattern::{Moment, Week};
+use jiff::civil::DateTime;
 use jiff::tz::{TimeZone, TimeZoneDatabase};
+use jiff::{SignedDuration, Timestamp};
 use model::UnixMillis;
+use model::calendar::DAY_MILLIS;
 
 /// A time zone. Its rules are compiled into the program, so the names of objects do not depend on the
 /// machine.
@@ -18,28 +20,16 @@ impl Zone {
     pub fn named(name: &str) -> Option<Zone> {
         TimeZoneDatabase::bundled().get(name).ok().map(Zone)
     }
-}
 
-#[derive(Clone, Debug)]
-pub(super) struct Moment {
-    pub(super) local: DateTime,
-    /// The offset of local time from UTC.
-    pub(super) offset_seconds: i32,
-    /// An abbreviation such as `CET`.
-    pub(super) zone_abbreviation: String,
-    /// A name such as `Europe/Berlin`.
-    pub(super) zone_name: String,
-}
-
-impl Moment {
-    pub(super) fn new(at: UnixMillis, zone: &Zone) -> Moment {
+    pub(super) fn moment(&self, at: UnixMillis) -> Moment {
         let timestamp = timestamp(at);
-        let info = zone.0.to_offset_info(timestamp);
+        let info = self.0.to_offset_info(timestamp);
+        let offset_seconds = info.offset().seconds();
         Moment {
-            local: info.offset().to_datetime(timestamp),
-            offset_seconds: info.offset().seconds(),
-            zone_abbreviation: info.abbreviation().to_owned(),
-            zone_name: zone.0.iana_name().unwrap_or("UTC").to_owned(),
+            local_millis: timestamp.as_millisecond() + 1_000 * i64::from(offset_seconds),
+            offset_seconds,
+            zone_abbreviation: Some(info.abbreviation().to_owned()),
+            zone_name: self.0.iana_name().unwrap_or("UTC").to_owned(),
         }
     }
 }
@@ -50,34 +40,18 @@ fn timestamp(at: UnixMillis) -> Timestamp {
     Timestamp::from_millisecond(millis).unwrap_or(Timestamp::MAX)
 }
 
+pub(super) fn local_time(moment: &Moment) -> DateTime {
+    DateTime::constant(1970, 1, 1, 0, 0, 0, 0)
+        .saturating_add(SignedDuration::from_millis(moment.local_millis))
+}
+
 pub(super) fn utc(at: UnixMillis) -> DateTime {
     TimeZone::UTC.to_datetime(timestamp(at))
 }
 
-/// A week as in the United States: it begins on Sunday, and week 1 contains January 1. Therefore a week belongs
-/// to the year of its Saturday.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Week {
-    pub(super) year: i16,
-    /// From 1.
-    pub(super) number: i16,
+pub(super) fn utc_week(at: UnixMillis) -> Week {
+    Week::of(timestamp(at).as_millisecond() / DAY_MILLIS)
 }
 
-impl Week {
-    pub(super) fn of(date: Date) -> Week {
-        let saturday = date.day_of_year() + days_to_saturday(date);
-        if date.days_in_year() < saturday {
-            return Week { year: date.year() + 1, number: 1 };
-        }
-        Week { year: date.year(), number: (saturday - 1) / 7 + 1 }
-    }
-
-    /// Returns the week of the month, from 1. Week 1 contains the month's first day.
-    pub(super) fn of_month(date: Date) -> i16 {
-        (i16::from(date.day()) + days_to_saturday(date) - 1) / 7 + 1
-    }
-}
-
-fn days_to_saturday(date: Date) -> i16 {
-    6 - i16::from(date.weekday().to_sunday_zero_offset())
-}
+#[cfg(test)]
+mod tests;

@@ -58,6 +58,15 @@ fn a_circle_through_the_child_of_another_module_is_found() {
 }
 
 #[test]
+fn a_path_from_an_imported_module_counts_for_its_last_file() {
+    let a = "use crate::b; fn f() { b::c::f() }";
+    check(
+        &[("", "mod a; mod b;"), ("a", a), ("b", "pub mod c;"), ("b::c", "use crate::a::A;")],
+        &["a -> b::c -> a"],
+    );
+}
+
+#[test]
 fn an_imported_re_export_counts_for_the_defining_file() {
     let root = "mod a; mod b; mod c; pub use b::B as Renamed; pub use a::A;";
     check(

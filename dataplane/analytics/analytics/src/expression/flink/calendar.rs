@@ -1,11 +1,11 @@
 //! Weeks, months and time zones.
 
-use model::calendar::days_in_month;
+use model::calendar::{TimeParts, days_in_month};
 
 use super::strict_functions;
 use crate::expression::arguments::Arguments;
 use crate::expression::{Fault, Function, quoted};
-use crate::time::{DAY_MILLIS, Parts, time_of_day};
+use crate::time::{DAY_MILLIS, time_of_day};
 use crate::zone::Zone;
 
 strict_functions! {
@@ -15,24 +15,24 @@ strict_functions! {
     ISODOW(time: longs) -> collect_longs Some(days_since_monday(time) + 1);
     DAYOFYEAR(time: longs) -> collect_longs Some(day_of_year(time)?);
     WEEK(time: longs) -> collect_longs Some((day_of_year(thursday(time))? - 1) / 7 + 1);
-    ISOYEAR(time: longs) -> collect_longs Some(Parts::of(thursday(time)).year);
-    DECADE(time: longs) -> collect_longs Some(Parts::of(time).year / 10);
-    CENTURY(time: longs) -> collect_longs Some((Parts::of(time).year + 99) / 100);
-    MILLENNIUM(time: longs) -> collect_longs Some((Parts::of(time).year + 999) / 1_000);
+    ISOYEAR(time: longs) -> collect_longs Some(TimeParts::of(thursday(time)).year);
+    DECADE(time: longs) -> collect_longs Some(TimeParts::of(time).year / 10);
+    CENTURY(time: longs) -> collect_longs Some((TimeParts::of(time).year + 99) / 100);
+    MILLENNIUM(time: longs) -> collect_longs Some((TimeParts::of(time).year + 999) / 1_000);
     /// The last Sunday, at midnight.
     START_OF_WEEK(time: longs) -> collect_longs {
         Some(time.saturating_sub(time_of_day(time) + (days_since_monday(time) + 1) % 7 * DAY_MILLIS))
     };
     /// The start of a period of this number of months. One period begins in the January of `first_year`.
     START_OF_MONTHS(time: longs, months: longs, first_year: longs) -> collect_longs {
-        let Parts { year, month, .. } = Parts::of(time);
+        let TimeParts { year, month, .. } = TimeParts::of(time);
         let month = month - ((year - first_year) * 12 + month - 1).rem_euclid(months);
-        Some(Parts { year, month, ..Parts::START }.millis().ok_or_else(out_of_range)?)
+        Some(TimeParts { year, month, ..TimeParts::START }.millis().ok_or_else(out_of_range)?)
     };
     ADD_MONTHS(time: longs, months: longs) -> collect_longs Some(add_months(time, months)?);
     /// The largest number of months that can be added to `from` without passing `to`, or the negative of the reverse.
     MONTHS_BETWEEN(from: longs, to: longs) -> collect_longs {
-        let (earlier, later) = (Parts::of(from.min(to)), Parts::of(from.max(to)));
+        let (earlier, later) = (TimeParts::of(from.min(to)), TimeParts::of(from.max(to)));
         let months = (later.year - earlier.year) * 12 + later.month - earlier.month;
         let months = months - i64::from(from.max(to) < add_months(from.min(to), months)?);
         Some(if from <= to { months } else { -months })
@@ -72,17 +72,17 @@ fn thursday(time: i64) -> i64 {
 }
 
 fn day_of_year(time: i64) -> Result<i64, Fault> {
-    let start = Parts { year: Parts::of(time).year, ..Parts::START }.millis();
+    let start = TimeParts { year: TimeParts::of(time).year, ..TimeParts::START }.millis();
     Ok((time - start.ok_or_else(out_of_range)?) / DAY_MILLIS + 1)
 }
 
 /// A day that the new month lacks becomes its last one.
 fn add_months(time: i64, months: i64) -> Result<i64, Fault> {
-    let parts = Parts::of(time);
-    let first = Parts { month: parts.month.saturating_add(months), day: 1, ..parts }.millis();
-    let first = Parts::of(first.ok_or_else(out_of_range)?);
+    let parts = TimeParts::of(time);
+    let first = TimeParts { month: parts.month.saturating_add(months), day: 1, ..parts }.millis();
+    let first = TimeParts::of(first.ok_or_else(out_of_range)?);
     let day = parts.day.min(days_in_month(first.year, first.month));
-    Parts { day, ..first }.millis().ok_or_else(out_of_range)
+    TimeParts { day, ..first }.millis().ok_or_else(out_of_range)
 }
 
 /// Flink takes an unknown name for UTC, which hides mistakes.

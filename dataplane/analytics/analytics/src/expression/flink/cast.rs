@@ -1,7 +1,7 @@
 //! `CAST`
 
 use crate::expression::Fault;
-use crate::expression::convert::{Conversion, not_a_value, one, parsed, text};
+use crate::expression::cast::{Conversion, cast_value, not_a_value, parsed, text};
 use crate::expression::decimal_digits::{DecimalDigits, Rounding};
 use crate::expression::digits::{fits, number, too_large};
 use crate::rows::Scalar;
@@ -57,9 +57,9 @@ pub(crate) fn cast(value: Scalar, from: &Type, to: &Type) -> Result<Scalar, Faul
             number(Scalar::Decimal(digits / 10_i128.pow(u32::from(scale))), 0, to)
         }
         (value, Type::Decimal { .. }) => {
-            Ok(one(value, from, to, Conversion::Assign).unwrap_or(Scalar::Null))
+            Ok(cast_value(value, from, to, Conversion::Assign).unwrap_or(Scalar::Null))
         }
-        (value, to) => one(value, from, to, Conversion::Assign),
+        (value, to) => cast_value(value, from, to, Conversion::Assign),
     }
 }
 

@@ -1,14 +1,14 @@
 //! Functions between times, texts and numbers.
 
 use arrow_array::ArrayRef;
+use date_pattern::{DateTimeFormatter, Moment, SimpleDateFormat};
 
 use super::calendar::zone_at;
 use super::strict_functions;
 use crate::expression::arguments::Arguments;
 use crate::expression::datetime::Compiled;
 use crate::expression::{Fault, Function};
-use crate::time::{DAY_MILLIS, Formatter, Pattern, parse_leniently, timestamp_text};
-use crate::zone::Zone;
+use crate::time::{DAY_MILLIS, parse_leniently, timestamp_text};
 
 /// The years 0 to 9999.
 const MILLIS: std::ops::Range<f64> = -62_167_219_200_000.0..253_402_300_800_000.0;
@@ -17,7 +17,7 @@ const MILLIS: std::ops::Range<f64> = -62_167_219_200_000.0..253_402_300_800_000.
 pub(crate) static TO_TIMESTAMP: Function = Function {
     name: "TO_TIMESTAMP",
     run: |arguments| {
-        read_texts(arguments, Formatter::parse, |pattern, text| {
+        read_texts(arguments, DateTimeFormatter::parse, |pattern, text| {
             pattern.read(text).or_else(|| parse_leniently(text))
         })
     },
@@ -27,7 +27,7 @@ pub(crate) static TO_TIMESTAMP: Function = Function {
 pub(crate) static TO_DATE: Function = Function {
     name: "TO_DATE",
     run: |arguments| {
-        read_texts(arguments, Pattern::parse, |pattern, text| {
+        read_texts(arguments, SimpleDateFormat::parse, |pattern, text| {
             pattern.read_leniently(text).map(|time| time / DAY_MILLIS * DAY_MILLIS)
         })
     },
@@ -36,20 +36,20 @@ pub(crate) static TO_DATE: Function = Function {
 /// `DATE_FORMAT(time, pattern)`, with the zone if the time is an instant.
 pub(crate) static DATE_FORMAT: Function = Function {
     name: "DATE_FORMAT",
-    run: |arguments| write_texts(arguments, Formatter::parse, Formatter::write_in),
+    run: |arguments| write_texts(arguments, DateTimeFormatter::parse, DateTimeFormatter::write),
 };
 
 /// The same for a pattern of `SimpleDateFormat`.
 pub(crate) static WRITE_TIME: Function = Function {
     name: "WRITE_TIME",
-    run: |arguments| write_texts(arguments, Pattern::parse, Pattern::write_in),
+    run: |arguments| write_texts(arguments, SimpleDateFormat::parse, SimpleDateFormat::write),
 };
 
 /// The time of a text in a pattern of `SimpleDateFormat`, or NULL.
 pub(crate) static READ_LENIENTLY: Function = Function {
     name: "READ_LENIENTLY",
     run: |arguments| {
-        read_texts(arguments, Pattern::parse, |pattern, text| pattern.read_leniently(text))
+        read_texts(arguments, SimpleDateFormat::parse, |pattern, text| pattern.read_leniently(text))
     },
 };
 
@@ -58,7 +58,7 @@ pub(crate) static UNIX_TIMESTAMP: Function = Function {
     name: "UNIX_TIMESTAMP",
     run: |arguments| {
         let zone = zone_at(arguments, 2);
-        read_texts(arguments, Pattern::parse, |pattern, text| {
+        read_texts(arguments, SimpleDateFormat::parse, |pattern, text| {
             let zone = zone.as_ref().filter(|_| !pattern.has_zone());
             let instant = |time| zone.map_or(time, |zone| zone.later_instant(time));
             Some(pattern.read_leniently(text).map_or(i64::MIN, |time| instant(time) / 1_000))
@@ -81,7 +81,7 @@ strict_functions! {
 fn write_texts<P>(
     arguments: &Arguments<'_>,
     parse: fn(&str) -> Result<P, char>,
-    write: fn(&P, i64, Option<&Zone>) -> String,
+    write: fn(&P, &Moment, &mut String),
 ) -> Result<ArrayRef, Fault> {
     let (times, patterns, zone) = (arguments.longs(0), arguments.texts(1), zone_at(arguments, 2));
     let mut compiled = Compiled::new(parse);
@@ -92,7 +92,10 @@ fn write_texts<P>(
         let has_fraction = pattern.bytes().any(|letter| b"SnNA".contains(&letter));
         let shown = Some((if has_fraction { time } else { time.div_euclid(1_000) }, pattern));
         if shown != last {
-            (last, text) = (shown, write(compiled.get(pattern)?, time, zone.as_ref()));
+            let moment = zone.as_ref().map_or_else(|| Moment::in_utc(time), |it| it.moment(time));
+            text.clear();
+            write(compiled.get(pattern)?, &moment, &mut text);
+            last = shown;
         }
         Ok(Some(text.clone()))
     })

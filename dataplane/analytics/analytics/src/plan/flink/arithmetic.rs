@@ -5,7 +5,7 @@ use sqlparser::ast::BinaryOperator;
 use super::cast::converted;
 use crate::aggregate::{Aggregate, AggregateCall};
 use crate::error::SqlError;
-use crate::expression::convert::Conversion;
+use crate::expression::cast::Conversion;
 use crate::expression::flink::number::DECIMAL_MOD;
 use crate::expression::{Expression, Node, number};
 use crate::plan::bind::Binder;

@@ -4,7 +4,7 @@ use sqlparser::ast::{BinaryOperator, DateTimeField, Expr, Interval, Value};
 
 use super::cast::{converted, without_parentheses};
 use crate::error::SqlError;
-use crate::expression::convert::Conversion;
+use crate::expression::cast::Conversion;
 use crate::expression::flink::calendar;
 use crate::expression::{Expression, Function, compare, number};
 use crate::plan::bind::Binder;

@@ -12,7 +12,7 @@ use super::changes::ChangeSource;
 use super::table::ARRIVAL;
 use crate::aggregate::{Aggregate, AggregateCall};
 use crate::error::{NEEDS_FLINK, SqlError};
-use crate::expression::convert::Conversion;
+use crate::expression::cast::Conversion;
 use crate::expression::flink::collection::{ARRAY_DISTINCT, ARRAY_JOIN, COUNT_ELEMENTS};
 use crate::expression::{Expression, Node};
 use crate::operator::over::WindowFunction;

@@ -4,7 +4,8 @@ use sqlparser::ast::ArrayElemTypeDef::{AngleBracket, Qualified};
 use sqlparser::ast::{CastKind, CharacterLength, DataType, ExactNumberInfo, Expr, StructField};
 
 use crate::error::SqlError;
-use crate::expression::convert::{Conversion, can_cast_flink};
+use crate::expression::cast::Conversion;
+use crate::expression::convert::can_cast_flink;
 use crate::expression::flink::time::DATE_FORMAT;
 use crate::expression::{Expression, Node, number};
 use crate::output::TimeForm;

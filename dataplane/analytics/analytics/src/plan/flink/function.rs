@@ -7,7 +7,7 @@ use sqlparser::ast::Expr;
 use super::cast::converted;
 use super::collection::collection_function;
 use crate::error::{NEEDS_FLINK, SqlError, count};
-use crate::expression::convert::Conversion;
+use crate::expression::cast::Conversion;
 use crate::expression::flink::regex::{self, JavaPatterns};
 use crate::expression::flink::{encoding, number, text as flink, url};
 use crate::expression::{Expression, Function, Node, compare, text};

@@ -7,7 +7,7 @@ use sqlparser::ast::{Expr, JsonPredicateType};
 use super::cast::{converted, without_parentheses};
 use crate::aggregate::{Aggregate, AggregateCall};
 use crate::error::SqlError;
-use crate::expression::convert::Conversion;
+use crate::expression::cast::Conversion;
 use crate::expression::flink::json_path::JsonPath;
 use crate::expression::flink::{collection, encoding, json, text, time};
 use crate::expression::{Expression, Function, Node, compare};

@@ -4,7 +4,7 @@ use sqlparser::ast::{CeilFloorKind, DateTimeField};
 
 use super::cast::converted;
 use crate::error::SqlError;
-use crate::expression::convert::Conversion;
+use crate::expression::cast::Conversion;
 use crate::expression::flink::calendar::LAST_INSTANT_UNTIL;
 use crate::expression::{Expression, Node, number};
 use crate::operator::local_time::TimeShift;

@@ -1,11 +1,13 @@
 //! Functions of times in Flink SQL.
 
+use date_pattern::{DateTimeFormatter, SimpleDateFormat};
+
 use sqlparser::ast::DateTimeField;
 
 use super::calendar::part_of_time;
 use super::cast::converted;
 use crate::error::SqlError;
-use crate::expression::convert::Conversion;
+use crate::expression::cast::Conversion;
 use crate::expression::datetime::Compiled;
 use crate::expression::flink::calendar::{CONVERT_TZ, find_zone};
 use crate::expression::flink::time as flink;
@@ -15,7 +17,6 @@ use crate::plan::call::SAME;
 use crate::plan::literal::{constant_text, long, text_literal};
 use crate::plan::operation::{ArgumentKind, argument, convert, time_or_instant};
 use crate::rows::Scalar;
-use crate::time::{Formatter, Pattern};
 use crate::types::{STRING, Type};
 
 const SQL_PATTERN: &str = "yyyy-MM-dd HH:mm:ss";
@@ -99,7 +100,7 @@ impl Binder<'_> {
         }))
     }
 
-    fn warn_of_ignored_letters(&self, pattern: &Formatter) {
+    fn warn_of_ignored_letters(&self, pattern: &DateTimeFormatter) {
         let ignored = [
             (
                 pattern.has_letter("XxZz"),
@@ -133,8 +134,8 @@ fn with_zone(mut values: Vec<Expression>, kind: &Type) -> Vec<Expression> {
 }
 
 /// Checks a constant pattern of `DateTimeFormatter`.
-fn formatter(pattern: &Expression) -> Result<Option<Formatter>, SqlError> {
-    let parse = |text| Compiled::new(Formatter::parse).get(text).cloned();
+fn formatter(pattern: &Expression) -> Result<Option<DateTimeFormatter>, SqlError> {
+    let parse = |text| Compiled::new(DateTimeFormatter::parse).get(text).cloned();
     Ok(constant_text(pattern).map(parse).transpose()?)
 }
 
@@ -142,7 +143,7 @@ fn formatter(pattern: &Expression) -> Result<Option<Formatter>, SqlError> {
 fn old_pattern(pattern: Option<&Expression>) -> Result<Expression, SqlError> {
     let pattern = pattern.cloned().unwrap_or_else(|| text_literal(SQL_PATTERN));
     constant_text(&pattern)
-        .map_or(Ok(()), |text| Compiled::new(Pattern::parse).get(text).map(drop))?;
+        .map_or(Ok(()), |text| Compiled::new(SimpleDateFormat::parse).get(text).map(drop))?;
     argument(pattern, ArgumentKind::Text)
 }
 

@@ -245,7 +245,7 @@ fn is_accepted_by_the_operator(prefix: &str) -> bool {
         let Some((inside, _)) = rest.split_once('}') else { return false };
         let (namespace, value) = inside.split_once(':').unwrap_or((inside, ""));
         match namespace {
-            "timestamp" => Pattern::parse(value).is_ok() && !value.is_empty(),
+            "timestamp" => DateTimeFormatter::parse_strictly(value).is_ok() && !value.is_empty(),
             "partitionKeyFromQuery" | "partitionKeyFromLambda" => !value.is_empty(),
             "firehose" => matches!(value, "random-string" | "error-output-type"),
             _ => false,

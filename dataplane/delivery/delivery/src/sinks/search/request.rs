@@ -1,3 +1,4 @@
+use json_scanner::Nesting;
 use serde::Serialize;
 use serde::de::IgnoredAny;
 
@@ -47,22 +48,12 @@ pub(super) fn check(data: &[u8]) -> Result<(), Failure> {
 
 /// The nesting depth of valid JSON.
 fn depth(json: &[u8]) -> usize {
-    let (mut depth, mut deepest) = (0_usize, 0);
-    let (mut is_text, mut is_escaped) = (false, false);
-    for byte in json {
-        match (is_text, byte) {
-            (true, _) if is_escaped => is_escaped = false,
-            (true, b'\\') => is_escaped = true,
-            (_, b'"') => is_text = !is_text,
-            (false, b'{' | b'[') => {
-                depth += 1;
-                deepest = deepest.max(depth);
-            }
-            (false, b'}' | b']') => depth = depth.saturating_sub(1),
-            _ => {}
-        }
-    }
-    deepest
+    let mut nesting = Nesting::default();
+    let depth_after = |byte: &u8| {
+        nesting.push(*byte);
+        nesting.depth
+    };
+    json.iter().map(depth_after).max().unwrap_or(0)
 }
 
 /// Builds a request with as many documents as fit, but at least one. Returns the request and the number of

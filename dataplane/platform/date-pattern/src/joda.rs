@@ -4,27 +4,12 @@
 //! As in Joda-Time, a number may have fewer digits than the pattern has letters, names are English in any case,
 //! and missing fields have the values of 1970-01-01T00:00:00Z.
 
-use model::date_pattern::{Token, tokens};
+use model::calendar::{DAY_MILLIS, day_of, day_of_year};
 
-use crate::timestamp::{self, MICROS_PER_DAY, MICROS_PER_SECOND};
+use crate::take::{take_name, take_number};
+use crate::token::{Token, tokens};
+use crate::words::{DAYS, MONTHS};
 
-const MONTHS: [&str; 12] = [
-    "january",
-    "february",
-    "march",
-    "april",
-    "may",
-    "june",
-    "july",
-    "august",
-    "september",
-    "october",
-    "november",
-    "december",
-];
-const DAYS: [&str; 7] =
-    ["monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday"];
-const SHORT_LENGTH: usize = 3;
 /// Years with two digits are 1970 to 2069. This is the first of them.
 const TWO_DIGIT_FIRST: i64 = 70;
 /// The largest number of digits in a year that is not followed by another number.
@@ -32,7 +17,7 @@ const YEAR_DIGITS_MAX: usize = 9;
 
 /// A parsed pattern.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct JodaPattern {
+pub struct JodaPattern {
     parts: Vec<Part>,
 }
 
@@ -90,7 +75,7 @@ impl JodaPattern {
     ///
     /// # Errors
     /// A description of the invalid part.
-    pub(crate) fn parse(pattern: &str) -> Result<JodaPattern, String> {
+    pub fn parse(pattern: &str) -> Result<JodaPattern, String> {
         let mut parts = Vec::new();
         let mut tokens = tokens(pattern).into_iter().map(|(_, token)| token).peekable();
         while let Some(token) = tokens.next() {
@@ -110,11 +95,12 @@ impl JodaPattern {
     }
 
     /// Parses the whole `text`. Returns microseconds since 1970.
-    pub(crate) fn read(&self, text: &str) -> Option<i64> {
+    #[must_use]
+    pub fn read(&self, text: &str) -> Option<i64> {
         let mut found = ParsedFields::default();
         let mut rest = text;
         for part in &self.parts {
-            rest = part.read(rest, &mut found)?;
+            part.read(&mut rest, &mut found)?;
         }
         if rest.is_empty() { found.micros_since_1970() } else { None }
     }
@@ -164,45 +150,33 @@ fn push_literal(parts: &mut Vec<Part>, text: &str) {
 }
 
 impl Part {
-    fn read<'a>(&self, text: &'a str, found: &mut ParsedFields) -> Option<&'a str> {
+    fn read(&self, rest: &mut &str, found: &mut ParsedFields) -> Option<()> {
         match self {
-            Part::Literal(literal) => strip_prefix_any_case(text, literal),
+            Part::Literal(literal) => {
+                let (start, after) = rest.split_at_checked(literal.len())?;
+                *rest = start.eq_ignore_ascii_case(literal).then_some(after)?;
+            }
             Part::Number(field, digits_max) => {
-                let (value, rest) = take_number(text, *digits_max, *field == Field::Year)?;
+                let (value, _) = take_number(rest, YEAR_DIGITS_MAX.min(*digits_max))?;
                 found.set(*field, value)?;
-                Some(rest)
             }
             Part::TwoDigitYear => {
-                let (value, rest) = take_number(text, YEAR_DIGITS_MAX, true)?;
-                let is_short = text.len() - rest.len() == 2 && 0 <= value;
+                let (value, digits) = take_number(rest, YEAR_DIGITS_MAX)?;
                 let century = if value < TWO_DIGIT_FIRST { 2000 } else { 1900 };
-                found.year = Some(if is_short { century + value } else { value });
-                Some(rest)
+                found.year = Some(if digits == 2 { century + value } else { value });
             }
-            Part::MonthName => {
-                let (index, rest) = take_name(text, &MONTHS)?;
-                found.month = Some(index + 1);
-                Some(rest)
-            }
-            Part::DayName => take_name(text, &DAYS).map(|(_, rest)| rest),
-            Part::HalfDay => {
-                let (index, rest) = take_name(text, &["am", "pm"])?;
-                found.is_afternoon = index == 1;
-                Some(rest)
-            }
+            Part::MonthName => found.month = Some(take_name(rest, &MONTHS)? + 1),
+            Part::DayName => drop(take_name(rest, &DAYS)?),
+            Part::HalfDay => found.is_afternoon = take_name(rest, &["AM", "PM"])? == 1,
             Part::Fraction(digits_max) => {
-                let (digits, rest) = take_digits(text, *digits_max)?;
-                let micros = digits.bytes().chain(std::iter::repeat(b'0')).take(6);
-                found.micros = micros.fold(0, |sum, digit| sum * 10 + i64::from(digit - b'0'));
-                Some(rest)
+                let count = rest.bytes().take(*digits_max).take_while(u8::is_ascii_digit).count();
+                let (micros, digits) = take_number(&mut &**rest, count.min(6))?;
+                (found.micros, *rest) = (micros * 10_i64.pow(6 - digits as u32), &rest[count..]);
             }
-            Part::Offset => {
-                let (seconds, rest) = take_offset(text)?;
-                found.offset_seconds = seconds;
-                Some(rest)
-            }
-            Part::ZoneName => take_name(text, &["utc", "gmt", "ut", "z"]).map(|(_, rest)| rest),
+            Part::Offset => found.offset_seconds = take_offset(rest)?,
+            Part::ZoneName => drop(take_name(rest, &["UTC", "GMT", "UT", "Z"])?),
         }
+        Some(())
     }
 }
 
@@ -237,62 +211,30 @@ impl ParsedFields {
     fn micros_since_1970(&self) -> Option<i64> {
         let year = self.year.unwrap_or(1970);
         let day = match self.day_of_year {
-            Some(day) => timestamp::day_of_year(year, day)?,
-            None => timestamp::day_of(year, self.month.unwrap_or(1), self.day.unwrap_or(1))?,
+            Some(day) => day_of_year(year, day)?,
+            None => day_of(year, self.month.unwrap_or(1), self.day.unwrap_or(1))?,
         };
         let hour = match self.half_day_hour {
             Some(hour) => hour + if self.is_afternoon { 12 } else { 0 },
             None => self.hour,
         };
         let seconds = hour * 3600 + self.minute * 60 + self.second - self.offset_seconds;
-        timestamp::in_range(day * MICROS_PER_DAY + seconds * MICROS_PER_SECOND + self.micros)
+        Some((day * DAY_MILLIS + seconds * 1_000) * 1_000 + self.micros)
     }
 }
 
-fn take_number(text: &str, digits_max: usize, is_signed: bool) -> Option<(i64, &str)> {
-    let unsigned = if is_signed { text.strip_prefix('-') } else { None };
-    let (digits, rest) = take_digits(unsigned.unwrap_or(text), digits_max.min(YEAR_DIGITS_MAX))?;
-    let value = digits.parse::<i64>().ok()?;
-    Some((if unsigned.is_some() { -value } else { value }, rest))
-}
-
-fn take_digits(text: &str, digits_max: usize) -> Option<(&str, &str)> {
-    let digits = text.bytes().take(digits_max).take_while(u8::is_ascii_digit).count();
-    if digits == 0 { None } else { Some(text.split_at(digits)) }
-}
-
-/// Reads a name, or its first letters.
-fn take_name<'a>(text: &'a str, names: &[&str]) -> Option<(i64, &'a str)> {
-    let by_length = |length: fn(&str) -> usize| {
-        names.iter().enumerate().find_map(|(index, name)| {
-            let rest = strip_prefix_any_case(text, &name[..length(name)])?;
-            Some((index as i64, rest))
-        })
-    };
-    by_length(str::len).or_else(|| by_length(|name| name.len().min(SHORT_LENGTH)))
-}
-
-/// Reads `Z`, `+0130` or `+01:30`. Returns seconds.
-fn take_offset(text: &str) -> Option<(i64, &str)> {
-    if let Some(rest) = text.strip_prefix('Z') {
-        return Some((0, rest));
+/// Takes `Z`, `+0130` or `+01:30`. Returns seconds.
+fn take_offset(rest: &mut &str) -> Option<i64> {
+    if let Some(after) = rest.strip_prefix('Z') {
+        *rest = after;
+        return Some(0);
     }
-    let (sign, rest) = match text.as_bytes().first()? {
-        b'+' => (1, &text[1..]),
-        b'-' => (-1, &text[1..]),
-        _ => return None,
-    };
-    let (hours, rest) = take_digits(rest, 2).filter(|(digits, _)| digits.len() == 2)?;
-    let rest = rest.strip_prefix(':').unwrap_or(rest);
-    let (minutes, rest) = take_digits(rest, 2).filter(|(digits, _)| digits.len() == 2)?;
-    let (hours, minutes) = (hours.parse::<i64>().ok()?, minutes.parse::<i64>().ok()?);
-    let is_offset = hours < 24 && minutes < 60;
-    is_offset.then_some((sign * (hours * 3600 + minutes * 60), rest))
-}
-
-fn strip_prefix_any_case<'a>(text: &'a str, prefix: &str) -> Option<&'a str> {
-    let found = text.get(..prefix.len())?;
-    found.eq_ignore_ascii_case(prefix).then_some(&text[prefix.len()..])
+    let sign = if rest.starts_with('-') { -1 } else { 1 };
+    *rest = rest.strip_prefix(['+', '-'])?;
+    let (hours @ ..24, 2) = take_number(rest, 2)? else { return None };
+    *rest = rest.strip_prefix(':').unwrap_or(rest);
+    let (minutes @ ..60, 2) = take_number(rest, 2)? else { return None };
+    Some(sign * (hours * 3_600 + minutes * 60))
 }
 
 #[cfg(test)]

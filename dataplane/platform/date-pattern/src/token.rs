@@ -1,8 +1,8 @@
-//! Splits the date patterns of Java and Joda-Time, such as `yyyy-MM-dd'T'HH`. The meaning of a letter differs between them.
+//! Splits a pattern into letters and texts. The meaning of a letter differs between the libraries.
 
 /// A part of a pattern.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Token {
+pub(crate) enum Token {
     /// A letter, and how often it is repeated.
     Letters(char, usize),
     /// A text in single quotes. Two quotes mean one, inside and outside of such a text.
@@ -13,8 +13,7 @@ pub enum Token {
 }
 
 /// The tokens of a pattern, each with its position in characters.
-#[must_use]
-pub fn tokens(pattern: &str) -> Vec<(usize, Token)> {
+pub(crate) fn tokens(pattern: &str) -> Vec<(usize, Token)> {
     let mut tokens = Vec::new();
     let mut rest = pattern.chars().enumerate().peekable();
     while let Some((at, first)) = rest.next() {

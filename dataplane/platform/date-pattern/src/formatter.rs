@@ -1,44 +1,56 @@
 //! The date patterns of Java's `DateTimeFormatter`. Unlike those of `SimpleDateFormat`, they read a text strictly: all of it,
 //! with as many digits as letters. `S` is a digit of the fraction, and `[…]` is optional.
 
-use model::calendar::days_in_month;
+use model::calendar::{DAY_MILLIS, TimeParts, days_in_month};
 
-use super::pattern::{
-    DAYS, MONTHS, Pattern, PatternPart, field, take_number, take_zone, write_parts,
-};
-use super::{DAY_MILLIS, Parts, time_of_day};
-use crate::zone::Zone;
+use crate::check::{PatternError, check};
+use crate::part::{PatternPart, Syntax, has_letter, parts};
+use crate::take::{take_number, take_zone};
+use crate::week::weekday;
+use crate::words::{DAYS, MONTHS};
+use crate::write::{FieldWriter, Moment, write_parts};
 
+/// The letters that can be both read and written.
 const LETTERS: &str = "GyuYMLdDEecFwWQqahHkKmsSnANXxZz";
-const QUARTERS: [&str; 4] = ["1st quarter", "2nd quarter", "3rd quarter", "4th quarter"];
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Formatter(Vec<PatternPart>);
+pub struct DateTimeFormatter(Vec<PatternPart>);
 
 /// The values of a text, by their letters.
 #[derive(Clone, Copy)]
 struct Fields([Option<i64>; 128]);
 
-impl Formatter {
+impl DateTimeFormatter {
+    /// Unlike Java, accepts a letter however often it is repeated.
+    ///
     /// # Errors
     /// Returns the letter that has no meaning.
-    pub(crate) fn parse(text: &str) -> Result<Formatter, char> {
-        Pattern::parts(text, LETTERS, true).map(Formatter)
+    pub fn parse(text: &str) -> Result<DateTimeFormatter, char> {
+        parts(text, LETTERS, Syntax::DateTimeFormatter).map(DateTimeFormatter)
     }
 
-    pub(crate) fn has_letter(&self, letters: &str) -> bool {
-        self.0
-            .iter()
-            .any(|it| matches!(it, PatternPart::Field(letter, _) if letters.contains(*letter)))
+    /// Parses a pattern that is only written, and can therefore also have the letters `V` and `O`.
+    ///
+    /// # Errors
+    /// Java refuses the pattern, or its text depends on the release of Java.
+    pub fn parse_strictly(text: &str) -> Result<DateTimeFormatter, PatternError> {
+        check(text)?;
+        let parts = parts(text, &format!("{LETTERS}VO"), Syntax::DateTimeFormatter);
+        Ok(DateTimeFormatter(parts.expect("the letters were checked")))
     }
 
-    /// As [`Pattern::write_in`].
-    pub(crate) fn write_in(&self, instant: i64, zone: Option<&Zone>) -> String {
-        write_parts(&self.0, instant, zone, written)
+    #[must_use]
+    pub fn has_letter(&self, letters: &str) -> bool {
+        has_letter(&self.0, letters)
+    }
+
+    pub fn write(&self, moment: &Moment, out: &mut String) {
+        write_parts(&self.0, moment, out, FieldWriter::write_field);
     }
 
     /// Reads a time. Returns `None` if the text does not match. As in Flink, a time zone in the text has no effect.
-    pub(crate) fn read(&self, text: &str) -> Option<i64> {
+    #[must_use]
+    pub fn read(&self, text: &str) -> Option<i64> {
         let (mut rest, mut fields) = (text, Fields([None; 128]));
         // The state at the start of each open optional part, and how many of them are skipped.
         let (mut starts, mut skipped) = (Vec::new(), 0);
@@ -58,7 +70,7 @@ impl Formatter {
                     true
                 }
                 PatternPart::OptionalEnd => starts.pop().is_some(),
-                PatternPart::Text(text) => take_name(&mut rest, [text.as_str()]).is_some(),
+                PatternPart::Text(text) => take_exact_name(&mut rest, [text.as_str()]).is_some(),
                 PatternPart::Field(letter, count) => {
                     let value = take_field(&mut rest, *letter, *count, &self.0[at + 1..]);
                     fields.0[*letter as usize] = value;
@@ -73,33 +85,8 @@ impl Formatter {
     }
 }
 
-fn written(parts: &Parts, millis: i64, letter: char, count: usize) -> String {
-    let quarter = (parts.month - 1) / 3;
-    let number = match (letter, count) {
-        ('M' | 'L' | 'E' | 'e' | 'c', 5) => {
-            return written(parts, millis, letter, 3)[..1].to_owned();
-        }
-        ('L', _) => return field(parts, millis, 'M', count),
-        ('u', _) => return field(parts, millis, 'y', count),
-        ('e' | 'c', 3..) => return field(parts, millis, 'E', count),
-        ('Q' | 'q', 3) => return format!("Q{}", quarter + 1),
-        ('Q' | 'q', 4) => return QUARTERS[quarter as usize].to_owned(),
-        ('S', _) => return format!("{:0<count$.count$}", format!("{:03}", parts.milli)),
-        ('x', _) => return ["+00", "+0000", "+00:00"][count.min(3) - 1].to_owned(),
-        // The week begins on Sunday, and 1970-01-01 was a Thursday.
-        ('e' | 'c', _) => (millis.div_euclid(DAY_MILLIS) + 4).rem_euclid(7) + 1,
-        ('F', _) => (parts.day - 1) % 7 + 1,
-        ('Q' | 'q', _) => quarter + 1,
-        ('n', _) => parts.milli * 1_000_000,
-        ('A', _) => time_of_day(millis),
-        ('N', _) => time_of_day(millis) * 1_000_000,
-        _ => return field(parts, millis, letter, count),
-    };
-    format!("{number:0count$}")
-}
-
 /// Takes one of the names, and returns its position.
-fn take_name<'a>(rest: &mut &str, names: impl IntoIterator<Item = &'a str>) -> Option<i64> {
+fn take_exact_name<'a>(rest: &mut &str, names: impl IntoIterator<Item = &'a str>) -> Option<i64> {
     let (name, at) = names.into_iter().zip(0..).find(|(name, _)| rest.starts_with(name))?;
     *rest = &rest[name.len()..];
     Some(at)
@@ -118,10 +105,10 @@ fn fixed_width(letter: char, count: usize) -> Option<usize> {
 fn take_field(rest: &mut &str, letter: char, count: usize, after: &[PatternPart]) -> Option<i64> {
     let form = |name: &'static str| if count == 4 { name } else { &name[..3] };
     match (letter, count) {
-        ('M' | 'L', 3..) => return Some(take_name(rest, MONTHS.map(form))? + 1),
-        ('E', _) | ('e' | 'c', 3..) => return take_name(rest, DAYS.map(form)),
-        ('a', _) => return take_name(rest, ["AM", "PM"]),
-        ('G', _) => return take_name(rest, ["AD"]),
+        ('M' | 'L', 3..) => return Some(take_exact_name(rest, MONTHS.map(form))? + 1),
+        ('E', _) | ('e' | 'c', 3..) => return take_exact_name(rest, DAYS.map(form)),
+        ('a', _) => return take_exact_name(rest, ["AM", "PM"]),
+        ('G', _) => return take_exact_name(rest, ["AD"]),
         ('X' | 'x' | 'Z' | 'z', _) => return take_zone(rest),
         _ => {}
     }
@@ -151,7 +138,7 @@ impl Fields {
         let (year, month, day) = (self.get("yu"), self.get("ML"), self.get("d"));
         let half = self.get("h").filter(|hour| *hour <= 12).map(|hour| hour % 12).or(self.get("K"));
         let hour = self.get("H").or(self.get("k").map(|hour| if hour == 24 { 0 } else { hour }));
-        let mut parts = Parts {
+        let mut parts = TimeParts {
             year: year.unwrap_or(1970),
             month: month.unwrap_or(1),
             day: day.unwrap_or(1),
@@ -164,13 +151,14 @@ impl Fields {
         };
         let of_year = self.get("D").filter(|_| year.is_some() && day.is_none());
         if let Some(day) = of_year {
-            let date = Parts::of(Parts { day, year: parts.year, ..Parts::START }.millis()?);
+            let date =
+                TimeParts::of(TimeParts { day, year: parts.year, ..TimeParts::START }.millis()?);
             (parts.month, parts.day) =
                 (date.year == parts.year).then_some((date.month, date.day))?;
         }
         let has_date = of_year.is_some() || year.and(month).and(day).is_some();
         let millis = smart_millis(parts)?;
-        let weekday = (millis.div_euclid(DAY_MILLIS) + 3).rem_euclid(7);
+        let weekday = weekday(millis.div_euclid(DAY_MILLIS));
         match has_date {
             true => self.get("E").is_none_or(|named| named == weekday).then_some(millis),
             false => Some(millis - if parts.hour == 24 { DAY_MILLIS } else { 0 }),
@@ -179,11 +167,12 @@ impl Fields {
 }
 
 /// As Java resolves the fields: a day up to 31 that the month lacks is its last one, and 24:00 begins the next day.
-pub(super) fn smart_millis(parts: Parts) -> Option<i64> {
-    let Parts { year, month, day, hour, minute, second, milli } = parts;
+#[must_use]
+pub fn smart_millis(parts: TimeParts) -> Option<i64> {
+    let TimeParts { year, month, day, hour, minute, second, milli } = parts;
     let is_date =
         (0..=9_999).contains(&year) && (1..=12).contains(&month) && (1..=31).contains(&day);
     let is_time = hour < 24 && minute < 60 && second < 60 && milli < 1_000;
     let is_valid = is_date && (is_time || (hour, minute, second, milli) == (24, 0, 0, 0));
-    is_valid.then(|| Parts { day: day.min(days_in_month(year, month)), ..parts }.millis())?
+    is_valid.then(|| TimeParts { day: day.min(days_in_month(year, month)), ..parts }.millis())?
 }
