@@ -1,7 +1,7 @@
 """Compares the throughput and the memory of Nexmark's queries with Apache Flink and with DataFusion.
 
     e2e/setup.sh && e2e/flink/install.sh && cargo build --release -p dataplane
-    e2e/.venv/bin/python dataplane/bench/sql/throughput.py [--events N] [--without-flink] [QUERY ...]
+    e2e/.venv/bin/python dataplane/bench/sql/throughput.py [--events N] [--without-flink | --plot FILE] [QUERY ...]
 
 All read the same JSON, one after the other, on all processors. Each must return the same number of results. Results that
 change are written as debezium-json. Their number depends on the order of the records, so such a job ends with its last write.
@@ -33,6 +33,7 @@ from typing import NamedTuple
 from server import ANALYTICS, ROOT, SHARDS, WORK, Leat, application, batches, kinesis_options, peak_mebibytes, stream, wait
 
 sys.path.append(str(ROOT))
+from dataplane.bench.plot import Column, write_bars  # noqa: E402
 from e2e.clients.analytics import nexmark  # noqa: E402
 
 # From e2e/flink/install.sh. The runtime in target/flink has no optimising compiler.
@@ -48,6 +49,18 @@ RATIOS = "{} {:.1f} times Flink, with {:.3f} of its memory; {:.1f} times Flink o
 SMALL_TAIL = ("--memory-tail", "8")
 FLINK_SOURCE = "'scan.shard-assigner' = 'uniform', 'scan.shard.getrecords.intervalmillis' = '1'"
 FLINK_SINK = "'sink.flush-buffer.timeout' = '100'"
+SUBJECTS = {
+    "q0": "copy", "q1": "calculate", "q2": "filter", "q3": "interval join", "q5": "hopping windows, top item",
+    "q7": "join with a maximum", "q8": "window join", "q9": "join, highest bid", "q10": "format times", "q11": "sessions",
+    "q14": "calculate and filter", "q15": "distinct counts of a day", "q16": "distinct counts of a channel",
+    "q17": "totals of an auction", "q18": "last bid", "q19": "ten highest bids", "q20": "join without a limit",
+    "q21": "regular expression", "q22": "split a text",
+}
+PLOT_COLUMNS = [
+    Column("records/s", ",.0f"), Column("times Flink on\nthe same streams", ".1f", parity=1),
+    Column("times Flink\nfrom files", ".1f", parity=1), Column("times DataFusion,\nfile to file", ".2f", parity=1),
+    Column("share of\nFlink's memory", ".2f"),
+]
 
 
 class Run(NamedTuple):
@@ -198,7 +211,9 @@ def run_datafusion(name: str) -> tuple[float, int]:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--events", type=int, default=3_000_000, help="a multiple of 500")
-    parser.add_argument("--without-flink", action="store_true")
+    flink_options = parser.add_mutually_exclusive_group()
+    flink_options.add_argument("--without-flink", action="store_true")
+    flink_options.add_argument("--plot", type=Path, help="draws the results into this SVG file")
     parser.add_argument("--runs", type=int, default=5, help="of Leat")
     parser.add_argument("queries", nargs="*", default=sorted(nexmark.QUERIES, key=lambda name: int(name[1:])))
     arguments = parser.parse_args()
@@ -206,7 +221,7 @@ def main() -> None:
     for files, events in [("events", arguments.events), ("warm", arguments.events // 5), ("empty", 0)]:
         nexmark.generate(WORK / files, events, EVENTS_PER_SECOND, SHARDS)
     counts = load(WORK / "events")
-    all_ratios = []
+    all_ratios, plotted = [], {}
     for name in arguments.queries:
         records = sum(counts[table] for table in nexmark.QUERIES[name].tables)
         (seconds, mebibytes), rows, of_batch = run_leat(name, records, arguments.runs)
@@ -216,8 +231,12 @@ def main() -> None:
             flink, server = run_flink(name, rows)
             all_ratios.append((flink.seconds / seconds, mebibytes / (flink.mebibytes + server), run_flink_on_files(name) / seconds))
             print(RATIOS.format("   ", *all_ratios[-1]), flush=True)
+            on_streams, memory, on_files = all_ratios[-1]
+            plotted[f"{name}, {SUBJECTS[name]}"] = [records / seconds, on_streams, on_files, of_batch, memory]
     if all_ratios:
         print(RATIOS.format("geometric mean:", *map(statistics.geometric_mean, zip(*all_ratios))))
+    if arguments.plot:
+        write_bars(arguments.plot, PLOT_COLUMNS, plotted)
     shutil.rmtree(WORK)
 
 
