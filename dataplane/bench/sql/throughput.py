@@ -57,7 +57,7 @@ SUBJECTS = {
     "q21": "regular expression", "q22": "split a text",
 }
 PLOT_COLUMNS = [
-    Column("records/s", ",.0f"), Column("times Flink on\nthe same streams", ".1f", parity=1),
+    Column("thousand\nrecords/s", ",.0f"), Column("times Flink on\nthe same streams", ".1f", parity=1),
     Column("times Flink\nfrom files", ".1f", parity=1), Column("times DataFusion,\nfile to file", ".2f", parity=1),
     Column("share of\nFlink's memory", ".2f"),
 ]
@@ -232,7 +232,7 @@ def main() -> None:
             all_ratios.append((flink.seconds / seconds, mebibytes / (flink.mebibytes + server), run_flink_on_files(name) / seconds))
             print(RATIOS.format("   ", *all_ratios[-1]), flush=True)
             on_streams, memory, on_files = all_ratios[-1]
-            plotted[f"{name}, {SUBJECTS[name]}"] = [records / seconds, on_streams, on_files, of_batch, memory]
+            plotted[f"{name}, {SUBJECTS[name]}"] = [records / seconds / 1_000, on_streams, on_files, of_batch, memory]
     if all_ratios:
         print(RATIOS.format("geometric mean:", *map(statistics.geometric_mean, zip(*all_ratios))))
     if arguments.plot:
