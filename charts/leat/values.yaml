@@ -17,8 +17,8 @@ crds:
   # Without the Job, apply them yourself (docs/upgrades.md).
   upgrade: true
 
-# The number of pods that store each record of the streams, delivery streams and video streams that the
-# AWS API creates: 1, 3 or 5. Existing resources keep their number.
+# The number of pods that store each record of the streams, delivery streams, video streams and lease tables
+# that the AWS API creates: 1, 3 or 5. Existing resources keep their number.
 defaultReplicas: 1
 
 # Raises the format level of all volumes with records, and restarts their pods. Level 2 compresses older records,

@@ -438,8 +438,8 @@ pub(crate) struct GatewayArgs {
     /// Its folder `models` gets the downloaded models of face collections.
     #[arg(long, value_name = "DIR")]
     pub(crate) catalog_copy: Option<PathBuf>,
-    /// The number of pods that store each record of the streams, delivery streams and video streams
-    /// that clients create.
+    /// The number of pods that store each record of the streams, delivery streams, video streams and
+    /// lease tables that clients create.
     #[arg(long, value_name = "COUNT", default_value = "1",
         value_parser = PossibleValuesParser::new(["1", "3", "5"]).try_map(|count| count.parse::<u32>()))]
     pub(crate) default_replicas: u32,

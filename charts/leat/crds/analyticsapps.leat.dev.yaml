@@ -1549,7 +1549,7 @@ spec:
                     nullable: true
                     type: string
                   size:
-                    description: The size of the volume, as in 20Gi. 10Gi when not set.
+                    description: The size of the volume, as in 20Gi. 10Gi when not set, and 1Gi for an SQL application.
                     maxLength: 32
                     nullable: true
                     pattern: ^[1-9][0-9]*(Mi|Gi|Ti|Pi|M|G|T|P)$

@@ -2776,7 +2776,7 @@ spec:
                       partitionKeyQuery:
                         description: |-
                           A jq program that returns the partition key, as in .customer_id. The partition key of the
-                          source record when not set, or a random one for directPut.
+                          source record when not set, or the record's id for directPut.
                         maxLength: 1024
                         minLength: 1
                         nullable: true
@@ -2891,7 +2891,7 @@ spec:
                             nullable: true
                             type: integer
                           bloomFilterColumns:
-                            description: Columns that get Bloom filters. None when not set.
+                            description: Must be empty, because Leat writes no Bloom filters.
                             items:
                               maxLength: 255
                               minLength: 1
@@ -4112,7 +4112,7 @@ spec:
                     nullable: true
                     type: string
                   size:
-                    description: The size of the volume, as in 20Gi. 10Gi when not set.
+                    description: The size of the volume, as in 20Gi. 10Gi when not set, and 1Gi for an SQL application.
                     maxLength: 32
                     nullable: true
                     pattern: ^[1-9][0-9]*(Mi|Gi|Ti|Pi|M|G|T|P)$

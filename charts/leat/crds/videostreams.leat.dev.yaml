@@ -1675,7 +1675,7 @@ spec:
                         nullable: true
                         type: integer
                       tls:
-                        description: How the camera's certificate is verified, for rtsps.
+                        description: Refused, because Leat has no TLS for cameras.
                         nullable: true
                         properties:
                           caRef:
@@ -1987,8 +1987,8 @@ spec:
                 type: integer
               retentionHours:
                 description: |-
-                  How long fragments are kept, in hours. With 0, fragments are not stored, and only GetMedia
-                  can read them as they arrive. 0 when not set.
+                  How long fragments are kept, in hours. With 0, they stay on disk for an hour, and only
+                  GetMedia returns them. 0 when not set.
                 format: uint32
                 maximum: 87600.0
                 minimum: 0.0
@@ -2021,7 +2021,7 @@ spec:
                     nullable: true
                     type: string
                   size:
-                    description: The size of the volume, as in 20Gi. 10Gi when not set.
+                    description: The size of the volume, as in 20Gi. 10Gi when not set, and 1Gi for an SQL application.
                     maxLength: 32
                     nullable: true
                     pattern: ^[1-9][0-9]*(Mi|Gi|Ti|Pi|M|G|T|P)$

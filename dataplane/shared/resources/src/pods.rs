@@ -104,7 +104,7 @@ pub struct VolumeSettings {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub class_name: Option<String>,
 
-    /// The size of the volume, as in 20Gi. 10Gi when not set.
+    /// The size of the volume, as in 20Gi. 10Gi when not set, and 1Gi for an SQL application.
     #[schemars(length(max = 32), extend("pattern" = "^[1-9][0-9]*(Mi|Gi|Ti|Pi|M|G|T|P)$"))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub size: Option<String>,

@@ -76,8 +76,8 @@ use crate::tiered_storage::{AzureBlobLocation, BucketFields, GcsLocation, one_bu
     }
 ]))]
 pub struct VideoStreamSpec {
-    /// How long fragments are kept, in hours. With 0, fragments are not stored, and only GetMedia
-    /// can read them as they arrive. 0 when not set.
+    /// How long fragments are kept, in hours. With 0, they stay on disk for an hour, and only
+    /// GetMedia returns them. 0 when not set.
     #[schemars(range(min = 0, max = 87600))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub retention_hours: Option<u32>,
@@ -278,7 +278,7 @@ pub struct Rtsp {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub video_only: Option<bool>,
 
-    /// How the camera's certificate is verified, for rtsps.
+    /// Refused, because Leat has no TLS for cameras.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tls: Option<ClientTls>,
 }

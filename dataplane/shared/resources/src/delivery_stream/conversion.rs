@@ -188,7 +188,7 @@ pub struct Orc {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub padding_tolerance: Option<f64>,
 
-    /// Columns that get Bloom filters. None when not set.
+    /// Must be empty, because Leat writes no Bloom filters.
     #[schemars(length(max = 100), inner(length(min = 1, max = 255)))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub bloom_filter_columns: Option<Vec<String>>,
@@ -226,7 +226,7 @@ pub enum OrcCompression {
 /// set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum OrcVersion {
-    /// The format of Hive 0.11.
+    /// The format of Hive 0.11, which Leat refuses.
     #[serde(rename = "V0_11")]
     V0_11,
     /// The format of Hive 0.12 and later.

@@ -219,7 +219,7 @@ pub struct StreamDestination {
     pub name: String,
 
     /// A jq program that returns the partition key, as in .customer_id. The partition key of the
-    /// source record when not set, or a random one for directPut.
+    /// source record when not set, or the record's id for directPut.
     #[schemars(length(min = 1, max = 1024))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub partition_key_query: Option<String>,
