@@ -29,9 +29,9 @@ fn escapes_in_strings_are_decoded() {
     });
     check_string(r#""a\"b\\c\/d\b\f\n\r\t""#, "a\"b\\c/d\u{8}\u{c}\n\r\t");
     check_string(r#""\u00e9\u20AC\ud83d\ude00!""#, "é€😀!");
-    check_string(r#""\ud83d""#, "wrong \\u escape in a string at 7");
-    check_string(r#""\ude00\ude00""#, "wrong \\u escape in a string at 13");
-    check_string(r#""\ud83d\u0041""#, "wrong \\u escape in a string at 13");
+    check_string(r#""\ud83d""#, "wrong \\u escape in a string at 1");
+    check_string(r#""\ude00\ude00""#, "wrong \\u escape in a string at 1");
+    check_string(r#""\ud83d\u0041""#, "wrong \\u escape in a string at 1");
     check_string(r#""\u00e""#, "wrong \\u escape in a string at 1");
     check_string(r#""\x""#, "unknown escape in a string at 1");
     check_string("\"abc", "unfinished string at 4");
