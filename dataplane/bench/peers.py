@@ -46,6 +46,7 @@ from functools import partial
 from itertools import product
 from pathlib import Path
 
+from peer_plots import write_plots
 from servers import kinesis, limits, reads
 from servers.harness import DATA, Load, Result, Shape
 from servers.kafka import kafka
@@ -152,6 +153,7 @@ def main() -> None:
     parser.add_argument("names", nargs="*", metavar="NAME")
     parser.add_argument("--scale", type=float, default=1, help="write this fraction of the records, for a first try")
     parser.add_argument("--baseline", type=Path, metavar="PROGRAM", help="another build of leat to compare with")
+    parser.add_argument("--plots", type=Path, metavar="DIRECTORY", help="where to write plots of the medians")
     parser.add_argument(
         "--cluster",
         nargs=2,
@@ -187,6 +189,8 @@ def main() -> None:
         for theirs in others.split():
             if ours in results and theirs in results:
                 print_ratios(ours, theirs, results)
+    if options.plots:
+        write_plots(options.plots, results)
 
 
 if __name__ == "__main__":

@@ -18,7 +18,6 @@ import time
 
 import boto3  # type: ignore[import-untyped]
 from servers.harness import DATA, processor_seconds, run
-from servers.kinesis import LEAT
 from servers.records import CONNECTIONS, MIB, Server, Traffic, alternating, prepare_records, serving
 from servers.s3 import BUCKET, S3, serving_s3
 
@@ -70,7 +69,7 @@ def summary(ratios: list[float]) -> str:
 def reads(s3: S3, traffic: Traffic, content: str, megabytes: int, rounds: int) -> None:
     prefix = f"reads-{content}-{traffic.shards}/"
     spec = tiered_storage(s3, prefix, localBytesPerShard=MIB, uploadIntervalSeconds=UPLOAD_INTERVAL_SECONDS)
-    with serving(LEAT, traffic, content) as local, serving(LEAT, traffic, content, spec) as tiered:
+    with serving(traffic, content) as local, serving(traffic, content, spec) as tiered:
         for server in (local, tiered):
             written = server.write(traffic.requests(megabytes), CONNECTIONS)
             time.sleep(UPLOAD_INTERVAL_SECONDS)
@@ -96,7 +95,7 @@ def reads(s3: S3, traffic: Traffic, content: str, megabytes: int, rounds: int) -
 
 def writes(s3: S3, traffic: Traffic, content: str, megabytes: int, rounds: int) -> None:
     spec = tiered_storage(s3, f"writes-{content}-{traffic.shards}/")
-    with serving(LEAT, traffic, content) as local, serving(LEAT, traffic, content, spec) as tiered:
+    with serving(traffic, content) as local, serving(traffic, content, spec) as tiered:
         times: dict[Server, list[float]] = {local: [], tiered: []}
         own_times, in_time = [], 0.0
         for server in alternating([local, tiered], rounds):

@@ -8,7 +8,7 @@ import shutil
 import subprocess
 import time
 import urllib.request
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
@@ -41,7 +41,7 @@ class Traffic(NamedTuple):
 class Server:
     """`leat standalone` with one stream."""
 
-    def __init__(self, program: Path, traffic: Traffic, content: str, fields: dict[str, object]) -> None:
+    def __init__(self, traffic: Traffic, content: str, fields: dict[str, object], flags: Sequence[str]) -> None:
         [self.port] = free_ports(1)
         self.traffic, self.content, self.directory = traffic, content, DATA / str(self.port)
         self.endpoint = f"http://127.0.0.1:{self.port}"
@@ -50,7 +50,7 @@ class Server:
         stream = {"apiVersion": "leat.dev/v1alpha1", "kind": "Stream", "metadata": {"name": "records"}, "spec": spec}
         manifest = self.directory.with_suffix(".yaml")
         manifest.write_text(json.dumps(stream))
-        self.command = [*standalone_command(self.port, program=program, data=self.directory), f"--filename={manifest}"]
+        self.command = [*standalone_command(self.port, data=self.directory), f"--filename={manifest}", *flags]
 
     def start(self) -> float:
         """Returns the milliseconds until all shards are open."""
@@ -98,9 +98,9 @@ class Server:
 
 @contextlib.contextmanager
 def serving(
-    program: Path, traffic: Traffic, content: str = "flights", fields: dict[str, object] | None = None
+    traffic: Traffic, content: str = "flights", fields: dict[str, object] | None = None, flags: Sequence[str] = ()
 ) -> Iterator[Server]:
-    server = Server(program, traffic, content, fields or {})
+    server = Server(traffic, content, fields or {}, flags)
     server.start()
     try:
         server.wait_until_idle()

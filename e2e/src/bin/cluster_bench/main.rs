@@ -1,6 +1,7 @@
 //! Measures Leat on the cluster of `e2e/cluster.sh up`. `e2e/cluster-bench.sh` builds and runs it.
 
 use std::io::Write;
+use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -30,6 +31,9 @@ struct Args {
     /// The sizes of the streams whose leaders die.
     #[arg(long, value_delimiter = ',', default_values_t = [10, 1_000])]
     shards: Vec<u32>,
+    /// The directory for plots of the throughput.
+    #[arg(long)]
+    plots: Option<PathBuf>,
 }
 
 #[derive(Clone, Copy, PartialEq, ValueEnum)]
@@ -223,6 +227,7 @@ impl Bench {
             .arg(args.rounds.to_string())
             .args(names)
             .arg(format!("--scale={}", args.records as f64 / 1e6))
+            .args(args.plots.iter().map(|directory| format!("--plots={}", directory.display())))
             .args(["--cluster", &self.endpoint, self.namespace.name()])
             .env("KUBECONFIG", self.cluster.kubeconfig())
             .env("KUBECTL", self.cluster.kubectl_command().get_program())
