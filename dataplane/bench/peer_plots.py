@@ -26,7 +26,6 @@ LOADS = {
     "2,500 shards": ("leat-verified-small-2500", "kafka-small-2500"),
     "256 shards, three copies": ("gateway-3-small", "kafka-3-small"),
     "one record in each call": ("leat-verified-single", "kafka-single"),
-    "3,000 IOPS, Kafka flushes": ("leat-verified-cloud", "kafka-flush-cloud"),
 }
 READERS = {"GetRecords": "leat-get-records", "enhanced fan-out": "leat-fan-out", "Kafka": "kafka-read"}
 READS = {

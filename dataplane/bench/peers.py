@@ -111,7 +111,8 @@ def measurements(options: argparse.Namespace) -> dict[str, Callable[[], Result]]
         found[f"nats{suffix}-flush"] = partial(nats, load.times(SLOW), copies, flushes=True)
         found[f"disk{suffix}"] = partial(limits.disk, load, copies)
     for suffix, (_, _, peer) in OTHER_LOADS.items():
-        found[f"{peer}{suffix}"] = partial(kafka, others[suffix], 1, flushes=peer == "kafka-flush")
+        flushes = peer == "kafka-flush"
+        found[f"{peer}{suffix}"] = partial(kafka, others[suffix].times(SLOW if flushes else 1), 1, flushes=flushes)
     if options.cluster:
         small = three._replace(shape=SMALL)
         found["gateway-3-small"] = partial(kinesis.kubernetes, small, kinesis.Cluster(*options.cluster), 3)
