@@ -116,7 +116,7 @@ PLANTED = modules("kubernetes", "replication::planted")
 OUTAGES = modules("kubernetes", "replication::outages")
 PRODUCTS = modules("kubernetes", "replication::products")
 RESTORES = modules("kubernetes", "replication::restores")
-DISASTER = modules("kubernetes", "replication::disaster")
+DISASTER = modules("kubernetes", "replication::disaster", "replication::production")
 TIERS = modules("kubernetes", "replication::tiers")
 UPGRADE = modules("kubernetes", "replication::upgrade")
 FAULTS = f"{REPLICATION} - {PLANTED} - {PRODUCTS} - {OUTAGES} - {RESTORES} - {DISASTER} - {TIERS} - {UPGRADE}"
@@ -125,6 +125,7 @@ PACKAGED_UPGRADE = modules("kubernetes", "packaged::upgrade")
 PODS_WITH_S3 = named(
     "deliveries::",
     "disaster::",
+    "production::",
     "products::",
     "tiers::",
     "in_warm_storage",
@@ -237,7 +238,7 @@ SUITES = [
             RustTests("products", PRODUCTS, [*CLIENTS, THREE_NODES], DISKS),
             RustTests("outages", OUTAGES, [*BASE, THREE_NODES], DISKS, threads=1),
             RustTests("restores", RESTORES, [*CLIENTS, THREE_NODES], DISKS),
-            RustTests("disaster", DISASTER, [*CLIENTS, THREE_NODES], DISKS),
+            RustTests("disaster", DISASTER, [*CLIENTS, THREE_NODES], DISKS, threads=1),
             RustTests("tiers", TIERS, [*BASE, THREE_NODES], DISKS),
             RustTests("upgrade", UPGRADE, [*BASE, RELEASED, THREE_NODES], [needs.LONG_RUN, *NODES]),
         ],

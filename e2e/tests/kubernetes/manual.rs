@@ -6,6 +6,7 @@ use std::process::{Command, Stdio};
 use e2e::cluster::{Namespace, leat};
 use e2e::destinations::python_bin;
 use e2e::manual::Page;
+use serde_json::{Value, json};
 
 use crate::deliveries::host;
 use crate::installed;
@@ -51,6 +52,32 @@ pub(crate) fn run_with(
     let errors = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "{script}\n{printed}\n{errors}");
     printed
+}
+
+/// Replaces the image in the spec of a pod by the programs of this machine. The command runs in the directory `e2e`.
+pub(crate) fn use_programs_of_this_machine(spec: &mut Value, command: &[&str]) {
+    let e2e = env!("CARGO_MANIFEST_DIR");
+    let push = |list: &mut Value, item| list.as_array_mut().unwrap().push(item);
+    spec["securityContext"] = json!({"runAsUser": 0});
+    let container = &mut spec["containers"][0];
+    container["image"] = "leat.dev/pause:1".into();
+    container["command"] = command.into();
+    container["args"].take();
+    container["workingDir"] = e2e.into();
+    push(&mut container["env"], json!({"name": "AWS_EC2_METADATA_DISABLED", "value": "true"}));
+    let mut directories = ["/usr", "/lib", "/lib64", "/etc", "/opt", e2e].map(Path::new).to_vec();
+    // A tool such as pyenv installs Python elsewhere.
+    let settings = std::fs::read_to_string(format!("{e2e}/.venv/pyvenv.cfg")).unwrap();
+    let python = Path::new(settings.lines().find_map(|it| it.strip_prefix("home = ")).unwrap());
+    if !directories.iter().any(|directory| python.starts_with(directory)) {
+        directories.extend(python.parent());
+    }
+    for (number, path) in directories.iter().filter(|path| path.exists()).enumerate() {
+        let name = format!("host-{number}");
+        let mount = json!({"name": name, "mountPath": path, "readOnly": true});
+        push(&mut spec["containers"][0]["volumeMounts"], mount);
+        push(&mut spec["volumes"], json!({"name": name, "hostPath": {"path": path}}));
+    }
 }
 
 /// The commands that create the service account `producer`, and the manifest of its pod.

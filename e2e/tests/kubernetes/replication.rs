@@ -6,6 +6,7 @@ mod disaster;
 mod faults;
 mod history;
 mod outages;
+mod production;
 mod products;
 mod restores;
 mod tiers;

@@ -1,10 +1,8 @@
 //! Temporary keys from tokens of Kubernetes.
 
-use std::path::Path;
-
 use e2e::cluster::wait;
 use e2e::manual::Page;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use crate::deliveries::{python, succeeds};
 use crate::load::read_all;
@@ -19,31 +17,10 @@ async fn keys_have_the_permissions_of_their_token_and_end_with_it() {
     succeeds(script.arg(cluster.token_signing_key()).spawn().unwrap());
 }
 
-/// The pod of the manual. In place of an image, it has the programs of this machine.
-fn pod(page: &Page, name: &str, command: &[&str], e2e: &str) -> Value {
+fn pod(page: &Page, name: &str, command: &[&str]) -> Value {
     let mut pod: Value = serde_yaml::from_str(page.code("yaml").next().unwrap()).unwrap();
     pod["metadata"]["name"] = name.into();
-    let spec = &mut pod["spec"];
-    spec["securityContext"] = json!({"runAsUser": 0});
-    let container = &mut spec["containers"][0];
-    container["image"] = "leat.dev/pause:1".into();
-    container["command"] = command.into();
-    container["args"].take();
-    container["workingDir"] = e2e.into();
-    container["env"]
-        .as_array_mut()
-        .unwrap()
-        .push(json!({"name": "AWS_EC2_METADATA_DISABLED", "value": "true"}));
-    let directories = ["/usr", "/lib", "/lib64", "/etc", "/opt", e2e];
-    for (number, path) in directories.iter().filter(|path| Path::new(path).exists()).enumerate() {
-        let name = format!("host-{number}");
-        let mount = json!({"name": name, "mountPath": path, "readOnly": true});
-        spec["containers"][0]["volumeMounts"].as_array_mut().unwrap().push(mount);
-        spec["volumes"]
-            .as_array_mut()
-            .unwrap()
-            .push(json!({"name": name, "hostPath": {"path": path}}));
-    }
+    manual::use_programs_of_this_machine(&mut pod["spec"], command);
     pod
 }
 
@@ -61,7 +38,7 @@ async fn pods_with_boto3_and_java_write_with_only_a_projected_token() {
         ("boto3", &[&python, "-c", put][..]),
         ("java", &[java.to_str().unwrap(), "-cp", classes, "PutOne"]),
     ] {
-        fixture.namespace.apply(&pod(&page, name, command, e2e).to_string()).unwrap();
+        fixture.namespace.apply(&pod(&page, name, command).to_string()).unwrap();
         let end = wait("the end of the pod", READY_MAX, || {
             let end = fixture.kubectl(&["get", "pod", name, "-o", "jsonpath={..state.terminated}"]);
             Ok(Some(end).filter(|end| !end.is_empty()))

@@ -9,7 +9,7 @@ use crate::deliveries::{Site, python};
 
 const ENCRYPTED: &str = "replicas: 3, encryption: {keyId: alias/aws/kinesis}";
 
-fn kcl(site: &Site, args: &[&str]) -> String {
+pub(super) fn kcl(site: &Site, args: &[&str]) -> String {
     let mut script = python(&site.fixture, "streams/kcl_restore.py");
     let output = script.env("LEAT_PROGRAM", e2e::program()).args(args).output().unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
