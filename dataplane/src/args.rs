@@ -79,7 +79,7 @@ pub(crate) enum Command {
     Get(GetArgs),
     /// Print the streams, deliveries, applications and cameras of AWS or of a Leat as manifests.
     ///
-    /// Comments name what needs a decision. The command changes nothing, and prints no secrets.
+    /// Comments name what needs a decision. The command changes nothing, and hides the passwords that it recognizes.
     ///
     ///   leat export --endpoint https://kinesis.eu-west-1.amazonaws.com --region eu-west-1 > all.yaml
     ///   leat export stream clicks --for kubernetes

@@ -72,8 +72,8 @@ spec:
                     type: integer
                   s3:
                     description: |-
-                      The bucket that stores the checkpoints. Required for runtime Flink, which has no volume. With
-                      runtime SQL, it gets a copy of the checkpoint and the snapshots, for the loss of the volume.
+                      The bucket that stores the checkpoints. Checkpoints of runtime Flink need it, unless the chart has
+                      flink.storage. With runtime SQL, it gets a copy of the checkpoint and the snapshots, for the loss of the volume.
                     nullable: true
                     properties:
                       bucket:
@@ -494,7 +494,7 @@ spec:
                     nullable: true
                     type: object
                   image:
-                    description: The container image. The image of the operator's own release when not set.
+                    description: The container image. When not set, that of the operator's own release, or for Flink the chart's flink.image.
                     maxLength: 512
                     minLength: 1
                     nullable: true

@@ -126,7 +126,7 @@ spec:
                     nullable: true
                     type: object
                   image:
-                    description: The container image. The image of the operator's own release when not set.
+                    description: The container image. When not set, that of the operator's own release, or for Flink the chart's flink.image.
                     maxLength: 512
                     minLength: 1
                     nullable: true

@@ -202,8 +202,8 @@ pub struct Checkpointing {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub min_pause_seconds: Option<u32>,
 
-    /// The bucket that stores the checkpoints. Required for runtime Flink, which has no volume. With
-    /// runtime SQL, it gets a copy of the checkpoint and the snapshots, for the loss of the volume.
+    /// The bucket that stores the checkpoints. Checkpoints of runtime Flink need it, unless the chart has
+    /// flink.storage. With runtime SQL, it gets a copy of the checkpoint and the snapshots, for the loss of the volume.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub s3: Option<S3Location>,
 }

@@ -14,7 +14,7 @@ use crate::schemas;
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct PodSettings {
-    /// The container image. The image of the operator's own release when not set.
+    /// The container image. When not set, that of the operator's own release, or for Flink the chart's flink.image.
     #[schemars(length(min = 1, max = 512))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub image: Option<String>,

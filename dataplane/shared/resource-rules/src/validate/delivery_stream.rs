@@ -206,7 +206,7 @@ fn check_objects_only(spec: &DeliveryStreamSpec, is_partitioned: bool, refusals:
     refusals.refuse_if(
         spec.compaction.is_some() && !writes_objects && spec.destination.iceberg.is_none(),
         "spec.compaction",
-        "needs destination s3, gcs, azureBlob, directory or iceberg; remove it",
+        "needs destination s3, gcs, azureBlob or directory; remove it",
     );
 }
 

@@ -98,7 +98,7 @@ fn check_ingest(ingest: &Ingest, refusals: &mut Refusals) {
     refusals.refuse_if(
         rtsp.tls.is_some() && !rtsp.url.starts_with("rtsps:"),
         "spec.ingest.rtsp.tls",
-        "the connection is in plain text; write the url as rtsps://",
+        "the connection is in plain text; remove it",
     );
 }
 

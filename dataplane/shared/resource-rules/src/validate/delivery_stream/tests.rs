@@ -192,7 +192,7 @@ fn dynamic_partitioning_requires_partition_keys() {
     check(
         "destination: {stream: {name: b}}, dynamicPartitioning: {enabled: true}, compaction: {}",
         "spec.dynamicPartitioning: needs destination s3, gcs, azureBlob or directory; remove it | \
-         spec.compaction: needs destination s3, gcs, azureBlob, directory or iceberg; remove it",
+         spec.compaction: needs destination s3, gcs, azureBlob or directory; remove it",
     );
 }
 

@@ -93,8 +93,7 @@ fn a_camera_url_must_not_contain_a_password() {
     check(
         "ingest: {rtsp: {url: 'rtsp://admin:secret@c/1', tls: {}}}",
         "spec.ingest.rtsp.url: contains a password in plain text; move it to a Secret, and set \
-         credentials | spec.ingest.rtsp.tls: the connection is in plain text; write the url as \
-         rtsps://",
+         credentials | spec.ingest.rtsp.tls: the connection is in plain text; remove it",
     );
     check(
         "ingest: {rtsp: {url: 'http://c/1'}}",
