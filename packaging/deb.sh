@@ -26,7 +26,7 @@ leat ($version) unstable; urgency=medium
  -- $(sed -n 's/^Maintainer: //p' packaging/debian/control)  $(date --rfc-email)
 END
 (cd "$source" && DEB_BUILD_OPTIONS=noautodbgsym dpkg-buildpackage --build=binary --no-sign >build.log 2>&1) || {
-    cat "$source/build.log"
+    cat "$source/build.log" >&2
     exit 1
 }
 echo "target/package/leat_${version}_$(dpkg --print-architecture).deb"
