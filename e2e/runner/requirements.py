@@ -105,12 +105,6 @@ NAMED_RUST = Requirement(
     lambda: succeeds(f"rustc --version | grep -F 'rustc {RUST_VERSION}.'"),
     is_tool=True,
 )
-NIGHTLY_RUST = Requirement(
-    "fuzzing needs a nightly Rust",
-    "rustup toolchain install nightly",
-    lambda: succeeds("RUSTUP_AUTO_INSTALL=0 rustc +nightly --version"),
-    is_tool=True,
-)
 CHROMIUM = Requirement(
     "Chromium is missing, and only Debian has a package for it",
     "install Chromium as /usr/bin/chromium",

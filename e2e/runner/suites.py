@@ -274,7 +274,7 @@ SUITES = [
     Suite(
         "fuzz",
         "the parsers of requests, logs and media",
-        [Script("targets", "dataplane/fuzz/test.sh", [COMPILER, PYTHON], [needs.NIGHTLY_RUST], minutes_max=60)],
+        [Script("targets", "dataplane/fuzz/test.sh", [COMPILER, PYTHON], minutes_max=60)],
     ),
 ]
 
