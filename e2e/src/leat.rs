@@ -4,12 +4,15 @@ use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, bail};
 use rustix::process::{Pid, Signal, kill_process};
+
+use crate::cluster::{HAS_TIMED_OUT, saw};
 
 /// The time limit for a start on a busy machine.
 const START_MAX: Duration = Duration::from_secs(30);
@@ -171,7 +174,9 @@ impl Leat {
         socket.write_all(request.as_bytes())?;
         let mut response = Vec::new();
         socket.read_to_end(&mut response)?;
-        Ok(String::from_utf8_lossy(&response).into_owned())
+        let response = String::from_utf8_lossy(&response).into_owned();
+        saw(&response);
+        Ok(response)
     }
 
     /// Sends a GET request. Returns status line, headers and body.
@@ -221,5 +226,8 @@ impl Leat {
 impl Drop for Leat {
     fn drop(&mut self) {
         self.end();
+        if std::thread::panicking() || HAS_TIMED_OUT.load(Ordering::Relaxed) {
+            eprintln!("the log of the server at {}:\n{}", self.address, self.log());
+        }
     }
 }

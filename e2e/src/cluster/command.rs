@@ -1,9 +1,11 @@
 //! Runs other programs, and waits for conditions with a time limit.
 
+use std::cell::RefCell;
 use std::fs::{self, File};
 use std::io::Write;
 use std::path::Path;
 use std::process::{Command, Output, Stdio};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, bail};
@@ -15,11 +17,27 @@ const CHECK_INTERVAL_MAX: Duration = Duration::from_secs(2);
 /// The interval between two progress messages of a long operation.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(30);
 
+/// The most characters of a reply that a timeout prints.
+const SEEN_CHARS_MAX: usize = 2_000;
+
+thread_local! {
+    static LAST_SEEN: RefCell<String> = RefCell::default();
+}
+
+/// Set by a timeout, after which servers print their logs when they end.
+pub(crate) static HAS_TIMED_OUT: AtomicBool = AtomicBool::new(false);
+
+/// Remembers the output of a program or a server, for the message of a [`wait`] that times out.
+pub fn saw(text: &str) {
+    let start: String = text.chars().take(SEEN_CHARS_MAX).collect();
+    LAST_SEEN.set(format!("; it last saw {} bytes: {start}", text.len()));
+}
+
 /// Calls `check` until it returns a value, for at most `timeout`.
 ///
 /// # Errors
-/// The time limit has passed. The message contains the last error of `check`; errors before that do
-/// not end the wait.
+/// The time limit has passed. The message contains the last error of `check`, or what it [`saw`] last.
+/// Errors before that do not end the wait.
 pub fn wait<T>(
     what: &str,
     timeout: Duration,
@@ -28,6 +46,7 @@ pub fn wait<T>(
     let started = Instant::now();
     loop {
         let checked = Instant::now();
+        LAST_SEEN.take();
         let found = check();
         // Most checks start `kubectl`. Without a pause in proportion, waiting tests would keep the processors busy.
         let pause = (checked.elapsed() * 8).max(started.elapsed() / 8);
@@ -36,7 +55,8 @@ pub fn wait<T>(
             return Ok(found);
         }
         if timeout < started.elapsed() {
-            let last = found.err().map(|error| format!(": {error:#}")).unwrap_or_default();
+            let last = found.err().map_or_else(|| LAST_SEEN.take(), |error| format!(": {error:#}"));
+            HAS_TIMED_OUT.store(true, Ordering::Relaxed);
             bail!("waited {timeout:?} for {what}{last}");
         }
         std::thread::sleep(pause);
@@ -108,5 +128,7 @@ fn checked(command: &Command, output: Output) -> anyhow::Result<String> {
         let status = output.status;
         bail!("{program} {}: {status}: {}{}", arguments.join(" "), errors.trim(), printed.trim());
     }
-    Ok(String::from_utf8_lossy(&output.stdout).into_owned())
+    let printed = String::from_utf8_lossy(&output.stdout).into_owned();
+    saw(&printed);
+    Ok(printed)
 }

@@ -26,7 +26,8 @@ use self::local::Local;
 
 pub use container_image as image;
 
-pub use self::command::wait;
+pub(crate) use self::command::HAS_TIMED_OUT;
+pub use self::command::{saw, wait};
 pub use self::locks::FileLock;
 pub use self::namespace::Namespace;
 pub use self::pod_faults::{Direction, PodFault};

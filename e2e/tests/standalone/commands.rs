@@ -26,7 +26,7 @@ pub(crate) fn finish(mut child: Child, input: &str) -> Result<String, String> {
     // A process that has failed reads nothing.
     let _ = child.stdin.take().map(|mut stdin| stdin.write_all(input.as_bytes()));
     let output = child.wait_with_output().unwrap();
-    let text = |bytes| String::from_utf8(bytes).unwrap();
+    let text = |bytes| String::from_utf8(bytes).inspect(|text| e2e::cluster::saw(text)).unwrap();
     if output.status.success() { Ok(text(output.stdout)) } else { Err(text(output.stderr)) }
 }
 

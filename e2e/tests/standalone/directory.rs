@@ -24,6 +24,7 @@ pub(crate) fn wait_for_lines(folder: &Path, count: usize) -> Vec<String> {
         let mut lines: Vec<String> =
             texts.iter().flat_map(|it| it.lines()).map(Into::into).collect();
         lines.sort();
+        e2e::cluster::saw(&format!("{} lines: {lines:?}", lines.len()));
         Ok(Some(lines).filter(|lines| count <= lines.len()))
     };
     wait(&format!("{count} lines in {}", folder.display()), Duration::from_secs(60), read).unwrap()

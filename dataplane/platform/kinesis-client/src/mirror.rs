@@ -154,6 +154,8 @@ async fn open(
     let Options { stream, progress, .. } = options;
     let reply: Value = client.call("DescribeStreamSummary", &json!({"StreamName": stream})).await?;
     let summary = &reply["StreamDescriptionSummary"];
+    // It has no shards yet, and a restore can still change its creation time.
+    ensure!(summary["StreamStatus"] != "CREATING", "it is still CREATING");
     let seconds = summary["StreamCreationTimestamp"].as_f64().unwrap_or_default();
     let stream_created = UnixMillis((seconds * 1_000.0).round() as u64);
     let hours = summary["RetentionPeriodHours"].as_u64().unwrap_or(u64::MAX);

@@ -195,6 +195,10 @@ impl StreamReader {
                 self.pending_listing.get_or_insert_default().extend(children);
             }
         }
+        if self.known.is_empty() {
+            // A stream that is being created lists no shards yet.
+            self.pending_listing.get_or_insert_default();
+        }
         if let Some(mut children) = self.pending_listing.take() {
             let listed = self.list_shards(false).await;
             // The listing can lag behind the end of a shard.

@@ -122,6 +122,12 @@ fn a_delivery_stream_waits_for_the_source_of_its_mirror_and_takes_large_records(
     };
     apply(&mirror);
     wait_for_error(true);
+    // A source without shards must not be taken for one without records. This one stays CREATING, for lack of a bucket.
+    let creating =
+        resource("Stream", "s", "{restoreFrom: s, tieredStorage: {directory: {path: none}}}");
+    let _ = finish(site.spawn(&site.source, "apply -f - --profile old"), &creating);
+    let is_creating = || run(&site.target, "get deliveries", "").unwrap().contains("CREATING");
+    wait("the next error", WAIT_MAX, || Ok(is_creating().then_some(()))).unwrap();
     site.at_source("apply -f -", &resource("Stream", "s", large));
     let first = "x".repeat(1_500_000) + "\n";
     site.at_source("put s", &first);
