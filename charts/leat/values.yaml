@@ -66,7 +66,7 @@ tieredStorage:
   localHours: 6
   # 0 for no limit.
   localBytesPerShard: 0
-  uploadIntervalSeconds: 600
+  uploadIntervalSeconds: 60
   deletionPolicy: Delete
 
 # The connections of streams, delivery streams, SQL applications and video streams to HTTP servers and buckets.

@@ -58,7 +58,8 @@ impl DataDirLock {
             true => (read_level(&path.join(LEVEL_FILE))?, path.join(LOCK)),
             false => (FormatLevel::First, path),
         };
-        let file = match File::open(&path) {
+        // NFS grants an exclusive lock only on a file that is open for writing. A backup can be read-only.
+        let file = match File::options().write(true).open(&path).or_else(|_| File::open(&path)) {
             Err(error) if error.kind() == ErrorKind::NotFound => None,
             opened => Some(opened.with_context(|| format!("open {}", path.display()))?),
         };
@@ -125,7 +126,12 @@ fn lock(path: &Path, data_dir: &Path) -> anyhow::Result<File> {
 
 /// Returns false if another process has the lock.
 fn try_lock(file: &File, path: &Path) -> anyhow::Result<bool> {
-    match flock(file, FlockOperation::NonBlockingLockExclusive) {
+    let locked = match flock(file, FlockOperation::NonBlockingLockExclusive) {
+        // The file is on NFS, and can only be read. A shared lock keeps servers out too.
+        Err(rustix::io::Errno::BADF) => flock(file, FlockOperation::NonBlockingLockShared),
+        locked => locked,
+    };
+    match locked {
         Err(rustix::io::Errno::WOULDBLOCK) => Ok(false),
         locked => locked.map(|()| true).with_context(|| format!("lock {}", path.display())),
     }

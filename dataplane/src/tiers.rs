@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use connectors::ObjectStores;
+use model::Clock;
 use prometheus_client::registry::Registry;
 use resources::tiered_storage::TieredStorage;
 use shard_manager::Tiers;
@@ -15,12 +16,14 @@ pub(crate) fn start(
     stores: ObjectStores,
     default: Option<TieredStorage>,
     budgets: Budgets,
+    clock: Arc<dyn Clock>,
     registry: &mut Registry,
 ) -> Tiers {
     Tiers::new(
         tiering(budgets, registry),
         default,
         Box::new(move |bucket| stores.open_for_own_data(bucket)),
+        clock,
     )
 }
 

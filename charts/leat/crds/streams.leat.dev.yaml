@@ -291,7 +291,7 @@ spec:
               retentionPeriodHours:
                 description: |-
                   How long records are kept, in hours: 24 to 8760, except in the storage of a video stream. 24
-                  when not set.
+                  when not set; leat standalone then keeps the value of an existing stream.
                 format: uint32
                 maximum: 87600.0
                 minimum: 1.0
@@ -664,7 +664,7 @@ spec:
                     - bucket
                     type: object
                   uploadIntervalSeconds:
-                    description: The longest time that a record waits for its upload, in seconds. 600 when not set.
+                    description: The longest time that a record waits for its upload, in seconds. 60 when not set.
                     format: uint32
                     maximum: 21600.0
                     minimum: 5.0
@@ -828,6 +828,12 @@ spec:
                 items:
                   description: An earlier stream whose shards were restored.
                   properties:
+                    createdMs:
+                      description: Its creation time in the AWS API, which the restored stream keeps, in Unix milliseconds.
+                      format: uint64
+                      minimum: 0.0
+                      nullable: true
+                      type: integer
                     dataKeys:
                       description: Its data keys.
                       items:

@@ -65,6 +65,7 @@ impl Fixture {
             version: 0,
             placement: None,
             tier: None,
+            is_superseded: false,
         };
         let opened = (0..count).map(|number| {
             let mode = OpenMode::Create(LogId(number as u64));

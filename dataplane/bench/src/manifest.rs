@@ -51,7 +51,12 @@ impl Bucket for Pages {
         Box::pin(ready(read.map(|()| Some(bytes.into())).map_err(|error| error.to_string())))
     }
 
-    fn list<'a>(&'a self, _: &'a str, _: usize) -> BucketRequest<'a, Vec<String>> {
+    fn list<'a>(
+        &'a self,
+        _: &'a str,
+        _: &'a str,
+        _: usize,
+    ) -> BucketRequest<'a, Vec<tier::ListedObject>> {
         unreachable!("nothing expires")
     }
 

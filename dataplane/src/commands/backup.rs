@@ -20,7 +20,7 @@ use storage::crashsafe;
 use super::output::{counted, note, print};
 use super::stored_shards::{self, describe_damage, progress_bar, survey_all};
 use crate::data_dir::DataDirLock;
-use crate::roles::standalone::inventory;
+use crate::roles::standalone::{identity, inventory};
 use crate::snapshot_socket::{LogFiles, SnapshotClient};
 use crate::{host, stored_catalogs};
 use files::{ATTEMPTS_MAX, Copier, OpenFiles};
@@ -57,6 +57,8 @@ pub(crate) fn run(args: &BackupArgs) -> anyhow::Result<()> {
         let bytes = bar.position();
         bar.finish_and_clear();
         copied?;
+        fs::write(partial.join(identity::FILE_NAME), identity::OF_BACKUP)
+            .context("mark the backup")?;
         rustix::fs::syncfs(File::open(&partial)?).context("flush the backup")?;
         fs::rename(&partial, target).with_context(|| format!("create {}", target.display()))?;
         crashsafe::sync_dir(partial.parent().unwrap_or(&partial))?;

@@ -1,21 +1,25 @@
 //! `leat repair`: replaces each damaged log by one with its undamaged records.
 
 use std::fs;
+use std::ops::Range;
 use std::os::unix::fs::{MetadataExt, chown};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, ensure};
-use model::{Clock, FormatLevel, Offset, SystemClock};
+use model::{Clock, FormatLevel, Offset, ShardId, SystemClock, UnixMillis};
 use rustix::fs::{CWD, RenameFlags, renameat_with};
 use shard::StateMachine;
 use shard_log::{Gap, SalvagePlan, Survey};
+use shard_manager::UploadedShard;
 use storage::{blocking, crashsafe};
+use tokio::runtime::Handle;
 
 use super::output::{confirm, counted, note, print};
 use super::stored_shards::{
     ShardSelection, StoredShard, describe_damage, progress_bar, survey_all,
 };
 use crate::budgets::Budgets;
+use crate::roles::standalone::bucket_options::BucketOptions;
 use crate::stored_catalogs;
 
 #[derive(Debug, clap::Args)]
@@ -28,6 +32,9 @@ pub(crate) struct RepairArgs {
     /// Only print what a repair would lose.
     #[arg(long, conflicts_with = "yes")]
     dry_run: bool,
+    /// Do not read the bucket of tiered storage, because it is gone for good.
+    #[arg(long)]
+    without_bucket: bool,
 }
 
 /// The repair of one shard.
@@ -35,6 +42,10 @@ struct Repair<'a> {
     shard: &'a StoredShard,
     survey: Survey,
     machine: StateMachine,
+    /// True if `machine` lists all objects in the bucket.
+    is_compared: bool,
+    /// The records that were uploaded, but whose objects are gone.
+    missing: Vec<Range<Offset>>,
     /// The first offset of the new log.
     from: Offset,
     /// The offset after the last record that is known to have existed.
@@ -52,7 +63,12 @@ pub(crate) fn run(args: &RepairArgs) -> anyhow::Result<()> {
             continue;
         }
         print(&format!("{}:", shard.title()));
-        match survey.map_err(Into::into).and_then(|survey| Repair::plan(shard, survey)) {
+        let plan = |survey: Survey| {
+            let needs_bucket = !args.without_bucket && !survey.is_state_complete;
+            let uploaded = needs_bucket.then(|| read_bucket(&args.selection.data_dir, shard));
+            Repair::plan(shard, survey, uploaded.transpose()?.flatten())
+        };
+        match survey.map_err(Into::into).and_then(plan) {
             Ok(repair) => {
                 repair.describe().iter().for_each(|line| print(&format!("  {line}")));
                 repairs.push(repair);
@@ -82,15 +98,39 @@ pub(crate) fn run(args: &RepairArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
+/// The list of a shard's objects is in its log, so a damaged log can have lost it.
+fn read_bucket(data_dir: &Path, shard: &StoredShard) -> anyhow::Result<Option<UploadedShard>> {
+    let Some(stream) = &shard.stream else { return Ok(None) };
+    let read = async {
+        BucketOptions::open_tiers(data_dir)?.uploaded_shard(stream, ShardId(shard.id)).await
+    };
+    let read = Handle::current().block_on(read);
+    read.context("its bucket is needed, with the credentials of the server; if it is gone for good, add --without-bucket")
+}
+
 impl Repair<'_> {
-    fn plan(shard: &StoredShard, survey: Survey) -> anyhow::Result<Repair<'_>> {
+    fn plan(
+        shard: &StoredShard,
+        survey: Survey,
+        uploaded: Option<UploadedShard>,
+    ) -> anyhow::Result<Repair<'_>> {
         ensure!(
             !survey.is_replica,
             "it is a replica, which the other replicas replace when its pod runs"
         );
         let mut machine = StateMachine::recover(&survey.state)
             .context("a later version of Leat wrote the state of the shard")?;
-        let (mut known_end, mut end) = (survey.end, survey.end_max);
+        let is_compared = uploaded.is_some();
+        let missing =
+            uploaded.map_or_else(Vec::new, |UploadedShard { machine: root, missing, .. }| {
+                machine.complete_from(root);
+                missing
+            });
+        machine.mark_rebuilt(SystemClock.now());
+        // The bucket of tiered storage has the records up to here, also those that are damaged on the disk.
+        let uploaded_end = machine.uploaded_end();
+        let mut known_end = survey.end.max(uploaded_end);
+        let mut end = known_end.advance(survey.end_max.0 - survey.end.0);
         if let Some((at, closed_end)) = shard.closing() {
             machine.close(at);
             known_end = known_end.max(closed_end);
@@ -98,38 +138,50 @@ impl Repair<'_> {
         if machine.closed_at().is_some() {
             end = known_end;
         }
-        // The bucket of tiered storage has the records up to here, also those that are damaged on the disk.
-        let uploaded_end = machine.uploaded_end();
         let is_uploaded = |gap: &Gap| gap.offsets.start < uploaded_end;
         let from = match survey.gaps(Offset::FIRST, known_end).first().is_some_and(is_uploaded) {
             true => uploaded_end,
             false => Offset::FIRST,
         };
-        Ok(Repair { shard, survey, machine, from, known_end, end })
+        Ok(Repair { shard, survey, machine, is_compared, missing, from, known_end, end })
     }
 
     fn describe(&self) -> Vec<String> {
-        let Repair { shard, survey, machine, from, known_end, end } = self;
+        let Repair { shard, survey, machine, is_compared, missing, from, known_end, end } = self;
         let mut lines = Vec::from_iter(describe_damage(survey));
-        let gaps = survey.gaps(*from, *known_end);
+        let mut gaps = survey.gaps(*from, *known_end);
+        // Records from `from` on are still on the disk, or in another gap.
+        let missing = missing.iter().filter(|it| it.start < survey.start.offset.max(*from));
+        gaps.extend(missing.map(|it| Gap {
+            offsets: it.clone(),
+            earliest: Default::default(),
+            latest: None,
+        }));
         lines.extend(gaps.iter().map(|gap| format!("lost: {}", shard.describe(gap))));
-        if let Some(last) = survey.gaps(*known_end, *end).last() {
-            let records = shard.describe(last);
+        if Offset::FIRST < *from {
+            lines.push(format!("the bucket has the records before offset {from}"));
+        }
+        if let Some(last) = survey.gaps(*known_end, *end).pop() {
+            let records =
+                shard.describe(&Gap { earliest: last.earliest.max(self.uploaded_time()), ..last });
             lines.push(format!("perhaps lost, at the uncertain end of the log: up to {records}"));
         } else if gaps.is_empty() {
             lines.push("no record is lost".to_owned());
         }
         if shard.kind == "leasetable" && (!gaps.is_empty() || known_end < end) {
             lines.push(
-                "a lease table cannot skip changes: delete the table if its requests fail"
-                    .to_owned(),
+                "the table keeps its other changes, so consumers can repeat records".to_owned(),
             );
         } else if !survey.is_state_complete {
             lines
                 .push("checkpoints may be lost, so delivery streams can repeat records".to_owned());
         }
         let unlisted = machine.uploaded_end()..survey.start.offset;
-        if !survey.is_state_complete && machine.manifest().is_some() && !unlisted.is_empty() {
+        if !survey.is_state_complete
+            && !is_compared
+            && machine.manifest().is_some()
+            && !unlisted.is_empty()
+        {
             let gap = Gap {
                 offsets: unlisted,
                 earliest: Default::default(),
@@ -141,6 +193,11 @@ impl Repair<'_> {
             ));
         }
         lines
+    }
+
+    /// The time of the newest record in the bucket.
+    fn uploaded_time(&self) -> UnixMillis {
+        self.machine.manifest().and_then(|it| it.last_timestamp()).unwrap_or_default()
     }
 
     /// Returns the directory with the former files. After a crash, the shard has all of them, or the whole new log.
@@ -177,6 +234,8 @@ impl Repair<'_> {
             directory,
             from: *from,
             end: *end,
+            // Readers look for earlier times in the bucket, and a gap must not expire before the records in front of it.
+            timestamp_min: if Offset::FIRST < *from { self.uploaded_time() } else { UnixMillis(0) },
             image: machine.image(),
             options,
             packing,

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use anyhow::{Context, ensure};
 use catalog::{Phase, Stream};
@@ -53,6 +54,8 @@ pub(super) struct StoredShard {
     pub(super) directory: PathBuf,
     /// `None` if no catalog has the shard, as on the volume of a pod.
     pub(super) shard: Option<Shard>,
+    /// The stream, if it is of a kind that can have its records in a bucket.
+    pub(super) stream: Option<Arc<Stream>>,
 }
 
 /// The shards that the catalogs require, and all others that have a directory.
@@ -64,7 +67,8 @@ pub(super) fn list(data_dir: &Path) -> anyhow::Result<Vec<StoredShard>> {
             let last_part = |path: &Path| Some(path.file_name()?.to_str()?.to_owned());
             let id = last_part(&directory).and_then(|id| id.parse().ok());
             let Some((id, name)) = id.zip(last_part(stream)) else { continue };
-            let shard = StoredShard { kind: "stream", name, id, directory, shard: None };
+            let shard =
+                StoredShard { kind: "stream", name, id, directory, shard: None, stream: None };
             found.insert(shard.directory.clone(), shard);
         }
     }
@@ -81,6 +85,7 @@ pub(super) fn list(data_dir: &Path) -> anyhow::Result<Vec<StoredShard>> {
         (VIDEO_MEDIA, "videostream"),
     ] {
         for stream in stored_catalogs::entries::<Stream>(&data_dir.join(catalog))? {
+            let stream = Arc::new(stream);
             for shard in stream.shards.shards() {
                 let key = ShardKey { stream: stream.uid, shard: shard.id };
                 let directory = shard_manager::shard_directory(&root, key);
@@ -89,9 +94,10 @@ pub(super) fn list(data_dir: &Path) -> anyhow::Result<Vec<StoredShard>> {
                 if stream.phase != Phase::Deleting && shard.state != ShardState::Pending {
                     let name = owners.get(&stream.uid.0).unwrap_or(&stream.name).to_string();
                     let (id, shard) = (shard.id.0, Some(shard.clone()));
+                    let stream = (catalog == STREAMS).then(|| Arc::clone(&stream));
                     found.insert(
                         directory.clone(),
-                        StoredShard { kind, name, id, directory, shard },
+                        StoredShard { kind, name, id, directory, shard, stream },
                     );
                 }
             }

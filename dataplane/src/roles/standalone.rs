@@ -3,6 +3,8 @@
 //! ```text
 //!  data-dir/lock                            one process at a time, and the format level
 //!  data-dir/clock.json                      the time by which records expire
+//!  data-dir/identity                        reveals that the directory is a copy
+//!  data-dir/bucket-options.json             the options with which `leat repair` finds the buckets
 //!  data-dir/inventory.json                  after a clean stop: the files that the next start expects
 //!  data-dir/encryption.keys                 master keys, without --encryption-key-file
 //!  data-dir/journal/                        the last small commits of all shards
@@ -37,9 +39,6 @@ use catalog::{Catalog, Entries, LocalCatalog};
 use encryption::MasterKeys;
 use model::{Clock, FormatLevel};
 use prometheus_client::registry::Registry;
-use resource_rules::bindings::{self, Bindings};
-use resource_rules::tiered_storage;
-use resources::tiered_storage::TieredStorage;
 use shard::Shards;
 use shard_manager::{
     EngineSettings, Reconciler, RetentionClock, ScalingIntervals, ShardManager, start_engine,
@@ -69,15 +68,18 @@ use crate::snapshot_socket;
 use crate::stored_catalogs::{DELIVERY_SOURCES, STREAMS, TABLE_STREAMS, VIDEO_MEDIA};
 use crate::tls::EndpointTls;
 use applier::Applier;
+use bucket_options::BucketOptions;
 use config_objects::{ConfigObjects, ConfigStore};
 use deliveries::Deliveries;
 use videos::{DataEndpoint, Videos};
 
 mod applications;
 mod applier;
+pub(crate) mod bucket_options;
 mod config_objects;
 mod deliveries;
 mod hidden_streams;
+pub(crate) mod identity;
 pub(crate) mod inventory;
 mod manifests;
 pub(crate) mod orphans;
@@ -113,18 +115,6 @@ pub(crate) async fn run(args: StandaloneArgs) -> anyhow::Result<StoppedServer> {
     serve(args, &files, async |_| std::future::pending().await).await
 }
 
-fn read_bindings(args: &StandaloneArgs) -> anyhow::Result<Bindings> {
-    let Some(file) = &args.bindings else { return Ok(Bindings::default()) };
-    let read = || bindings::parse_file(&std::fs::read(file)?).map_err(anyhow::Error::msg);
-    read().with_context(|| format!("read --bindings {}", file.display()))
-}
-
-fn read_default_tier(args: &StandaloneArgs) -> anyhow::Result<Option<TieredStorage>> {
-    let Some(file) = &args.tiered_storage else { return Ok(None) };
-    let read = || tiered_storage::parse_default(&std::fs::read(file)?).map_err(anyhow::Error::msg);
-    read().map(Some).with_context(|| format!("read --tiered-storage {}", file.display()))
-}
-
 /// Applies the files, and serves until the process receives a stop signal or `work` completes. `work` gets the address
 /// of the server.
 pub(crate) async fn serve(
@@ -136,9 +126,10 @@ pub(crate) async fn serve(
     let authenticator = Arc::new(authenticator(&args)?);
     let tls = EndpointTls::open(args.tls_cert.clone(), args.tls_key.clone())?;
     connectors::egress::configure()?;
-    let bindings = Arc::new(read_bindings(&args)?);
+    let bucket_options = BucketOptions::of(&args)?;
+    let bindings = Arc::new(bucket_options.read_bindings()?);
     let mut wanted = manifests::parse(files, &ConfigObjects::load(&args.data_dir)?)?;
-    let default_tier = read_default_tier(&args)?;
+    let default_tier = bucket_options.read_default_tier()?;
     wanted.check_buckets(default_tier.as_ref())?;
     wanted.warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
     host::raise_open_files_limit();
@@ -152,6 +143,8 @@ pub(crate) async fn serve(
         ),
         None => {}
     }
+
+    bucket_options.save(&args.data_dir);
 
     let mut registry = Registry::default();
     let clock: Arc<dyn Clock> = RetentionClock::start(Some(&args.data_dir), &mut registry);
@@ -181,6 +174,7 @@ pub(crate) async fn serve(
     let (video_media, table_streams) = (open_streams(VIDEO_MEDIA)?, open_streams(TABLE_STREAMS)?);
     let all_streams = [&*catalog, &sources, &video_media, &table_streams];
     let keys = Arc::new(master_keys(&args, &all_streams, &*catalogs.face_collections)?);
+    identity::fork_if_copied(&args.data_dir, &catalog, &sources, &keys, clock.now()).await?;
     let videos =
         Videos { catalog: Arc::clone(&catalogs.video_streams), media: Arc::clone(&video_media) };
     let load_counters = LoadCounters::default();
@@ -212,6 +206,7 @@ pub(crate) async fn serve(
         stores,
         default_tier.clone(),
         Budgets::of_standalone(),
+        Arc::clone(&clock),
         &mut registry,
     ));
     let parts = DeliveryParts {
@@ -477,6 +472,7 @@ pub(crate) async fn serve(
     applications.stop().await;
     delivering.stop().await;
     reconciling.iter().for_each(tokio::task::JoinHandle::abort);
+    engine.flush().await;
     engine.shutdown().await;
     tracing::info!("stopped");
     Ok(StoppedServer { data_dir: args.data_dir, _lock: lock })

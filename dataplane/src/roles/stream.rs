@@ -92,7 +92,13 @@ pub(crate) async fn run(args: StreamArgs) -> anyhow::Result<()> {
     let secrets = Arc::new(NamespaceSecrets::new(client.clone(), &namespace));
     let stores = ObjectStores::new(Arc::clone(&secrets) as _, aws::DEFAULT_REGION)
         .with_bindings(Arc::new(args.bindings));
-    let tiers = crate::tiers::start(stores, default_tier.clone(), budgets, &mut registry);
+    let tiers = crate::tiers::start(
+        stores,
+        default_tier.clone(),
+        budgets,
+        Arc::clone(&clock),
+        &mut registry,
+    );
     let readiness = Readiness::default();
     let admin = peer::listen((args.pod.listen, ADMIN_PORT))?;
     tokio::spawn(admin::serve(admin, Arc::new(registry), readiness.clone()));
@@ -139,6 +145,7 @@ pub(crate) async fn run(args: StreamArgs) -> anyhow::Result<()> {
     readiness.set(false);
     // Calls in progress finish. New ones fail with an error that makes the client retry.
     tokio::time::sleep(DRAIN).await;
+    engine.flush().await;
     engine.shutdown().await;
     if !node.replicas().is_empty() {
         tokio::time::sleep(HAND_OVER).await;

@@ -6,9 +6,10 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use bytes::Bytes;
+use model::Clock;
 use prometheus_client::registry::Registry;
 use shard_manager::Tiers;
-use tier::{BucketRequest, Limits, Metrics, Tiering};
+use tier::{BucketRequest, Limits, ListedObject, Metrics, Tiering};
 use tokio::sync::watch;
 use tokio::time::sleep;
 
@@ -83,7 +84,12 @@ impl Bucket {
     }
 
     /// The tiered storage of a new process. Its limits are so small that a short run has several chunks and merged pages.
-    pub(crate) fn tiers(&self, host: Host, registry: &mut Registry) -> Tiers {
+    pub(crate) fn tiers(
+        &self,
+        host: Host,
+        clock: Arc<dyn Clock>,
+        registry: &mut Registry,
+    ) -> Tiers {
         let limits = Limits {
             backlog_bytes: 30 << 10,
             object_bytes: 8 << 10,
@@ -96,7 +102,7 @@ impl Bucket {
         };
         let client = Client { bucket: self.clone(), host };
         let open = Box::new(move |_: &_| Box::new(client.clone()) as Box<dyn tier::Bucket>);
-        Tiers::new(Tiering::new(limits, Metrics::register(registry)), None, open)
+        Tiers::new(Tiering::new(limits, Metrics::register(registry)), None, open, clock)
     }
 }
 
@@ -159,10 +165,23 @@ impl tier::Bucket for Client {
         self.request(Operation::Get, move |objects| Some(objects.get(&key)?.slice(range)))
     }
 
-    fn list<'a>(&'a self, folder: &'a str, count_max: usize) -> BucketRequest<'a, Vec<String>> {
-        let folder = folder.to_owned();
+    fn list<'a>(
+        &'a self,
+        folder: &'a str,
+        after: &'a str,
+        count_max: usize,
+    ) -> BucketRequest<'a, Vec<ListedObject>> {
+        let (folder, after) = (folder.to_owned(), after.to_owned());
         self.request(Operation::List, move |objects| {
-            names_in(objects, &folder).take(count_max).map(str::to_owned).collect()
+            let listed = |name: &str| {
+                let bytes = objects[&format!("{folder}{name}")].len() as u64;
+                ListedObject { name: name.to_owned(), bytes }
+            };
+            names_in(objects, &folder)
+                .filter(|name| *after < **name)
+                .take(count_max)
+                .map(listed)
+                .collect()
         })
     }
 

@@ -194,7 +194,8 @@ impl Pod {
         let links = LinkServer::new(Arc::clone(&replication), self.setup.link_bytes_max);
         self.registry.take();
         let metrics = Metrics::register(&mut self.registry.borrow_mut());
-        let tiers = self.bucket.tiers(self.host, &mut self.registry.borrow_mut());
+        let tiers =
+            self.bucket.tiers(self.host, Arc::clone(&clock), &mut self.registry.borrow_mut());
         let started = Rc::clone(&self.started);
         self.process.replace(Some(Process::start(async move {
             spawn_local(Arc::clone(&replication).send_heartbeats(Arc::clone(&clock)));

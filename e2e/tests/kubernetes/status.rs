@@ -3,6 +3,7 @@
 use e2e::cluster::{leat, wait};
 use e2e::manual::Page;
 
+use crate::deliveries::Site;
 use crate::load::read_all;
 use crate::{Fixture, READY_MAX, installed, manual};
 
@@ -43,6 +44,38 @@ async fn a_stream_that_lost_its_volume_says_so_and_takes_writes_after_one_step()
         assert!(std::time::Instant::now() < deadline, "the delivery stream reads the new shards");
         tokio::time::sleep(std::time::Duration::from_millis(500)).await;
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_stream_with_a_bucket_loses_its_volume_and_keeps_its_uploaded_records() {
+    let Site { fixture, s3, directory: _directory } = Site::new("uploaded");
+    let spec = format!(
+        "{{shardCount: 2, encryption: {{keyId: alias/aws/kinesis}}, tieredStorage: {{deletionPolicy: Retain, s3: {{bucket: lake, \
+         endpoint: '{}', credentials: {{accessKeyIdRef: {{name: s3, key: id}}, secretAccessKeyRef: {{name: s3, key: secret}}}}}}}}}}",
+        s3.endpoint()
+    );
+    fixture.apply("clicks", &spec);
+    fixture.wait_for_put("clicks").await;
+    let put = async |keys: std::ops::Range<u32>| {
+        for key in keys.map(|it| it.to_string()) {
+            let put = fixture.client.put_record().stream_name("clicks").partition_key(&key);
+            put.data(key.into_bytes().into()).send().await.unwrap();
+        }
+    };
+    put(0..20).await;
+    let before = fixture.records("clicks");
+    // The pod uploads when it stops.
+    fixture.lose_volume("clicks-stream-0");
+    fixture.wait_for_condition(CLICKS, "Ready", &["False", "leat.dev/abandon-shards=0,1"]);
+    let advice = Page::read("docs/recovery.md").section("A volume is lost");
+    manual::run(&fixture.namespace, "", &[&advice]);
+    fixture.wait_for_condition(CLICKS, "Ready", &["True Serving: 2 shards"]);
+    assert!(fixture.records("clicks") == before);
+
+    put(20..40).await;
+    fixture.kubectl(&["delete", CLICKS, "--timeout=200s"]);
+    let uploaded = e2e::roots::uploaded_records(&s3.keys("lake").unwrap());
+    assert_eq!(uploaded, before.len() as u64 + 20);
 }
 
 #[tokio::test(flavor = "multi_thread")]

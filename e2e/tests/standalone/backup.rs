@@ -127,7 +127,9 @@ fn a_stopped_server_is_copied_as_it_is_and_mistakes_are_refused() {
     leat.stop().unwrap();
 
     assert!(back_up(&data, &backup).unwrap().contains("has 2 records in"));
-    assert!(read_files(&backup) == read_files(&data));
+    let (mut copied, mut original) = (read_files(&backup), read_files(&data));
+    assert_ne!(copied.remove(Path::new("identity")), original.remove(Path::new("identity")));
+    assert!(copied == original);
     assert!(back_up(&data, &backup).unwrap_err().contains("exists; choose a new directory"));
     assert!(back_up(&data, &data.join("files")).unwrap_err().contains("is in the data directory"));
 

@@ -23,6 +23,7 @@ mod lost_files;
 mod models;
 mod packs;
 mod process;
+mod recovery;
 mod released;
 mod repair;
 mod restore;

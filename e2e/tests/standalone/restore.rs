@@ -20,14 +20,18 @@ const WAIT_MAX: Duration = Duration::from_secs(60);
 pub(crate) struct Site(tempfile::TempDir);
 
 impl Site {
+    pub(crate) fn new() -> Site {
+        Site(tempfile::tempdir().unwrap())
+    }
+
     pub(crate) fn with_default_bucket() -> Site {
-        let site = Site(tempfile::tempdir().unwrap());
+        let site = Site::new();
         let default = "tieredStorage: {directory: {path: tier}, uploadIntervalSeconds: 5}";
         std::fs::write(site.path("default.yaml"), default).unwrap();
         site
     }
 
-    fn path(&self, name: &str) -> PathBuf {
+    pub(crate) fn path(&self, name: &str) -> PathBuf {
         self.0.path().join(name)
     }
 
@@ -54,7 +58,7 @@ impl Site {
         wait("objects", WAIT_MAX, || Ok(Some(keys()).filter(|keys| holds(keys)))).unwrap()
     }
 
-    fn folders(&self) -> Vec<PathBuf> {
+    pub(crate) fn folders(&self) -> Vec<PathBuf> {
         let all = std::fs::read_dir(self.path("files/tier")).unwrap().map(|it| it.unwrap().path());
         all.filter(|path| !path.ends_with(".leat-uploads")).collect()
     }
@@ -77,14 +81,14 @@ impl Site {
     }
 }
 
-fn stream(upload_seconds: u32, more: &str) -> String {
+pub(crate) fn stream(upload_seconds: u32, more: &str) -> String {
     let tier = format!("{{directory: {{path: tier}}, uploadIntervalSeconds: {upload_seconds}}}");
     let spec =
         format!("{{encryption: {{keyId: alias/aws/kinesis}}, tieredStorage: {tier}, {more}}}");
     resource("Stream", "clicks", &spec)
 }
 
-fn delivery(path: &str, seconds: u32) -> String {
+pub(crate) fn delivery(path: &str, seconds: u32) -> String {
     let spec = format!(
         "{{source: {{stream: {{name: clicks}}}}, processing: {{appendDelimiter: \"\\n\"}}, \
          buffering: {{intervalSeconds: {seconds}}}, destination: {{directory: {{path: {path}}}}}}}"
@@ -96,16 +100,16 @@ pub(crate) fn apply(leat: &Leat, manifests: &str) {
     run(leat, "apply -f -", manifests).unwrap();
 }
 
-fn numbers(range: std::ops::Range<u32>) -> Vec<String> {
+pub(crate) fn numbers(range: std::ops::Range<u32>) -> Vec<String> {
     range.map(|number| format!("{number:03}")).collect()
 }
 
-fn put(leat: &Leat, range: std::ops::Range<u32>) {
+pub(crate) fn put(leat: &Leat, range: std::ops::Range<u32>) {
     run(leat, "put clicks", &numbers(range).join("\n")).unwrap();
 }
 
 /// All records with their shards, sequence numbers and times, by their data.
-fn records(leat: &Leat) -> Vec<Value> {
+pub(crate) fn records(leat: &Leat) -> Vec<Value> {
     let lines = run(leat, "tail clicks --no-follow --json", "").unwrap();
     let mut records: Vec<Value> =
         lines.lines().map(|it| serde_json::from_str(it).unwrap()).collect();
@@ -113,7 +117,7 @@ fn records(leat: &Leat) -> Vec<Value> {
     records
 }
 
-fn check_waits(leat: &Leat, manifest: &str, reason: &str) {
+pub(crate) fn check_waits(leat: &Leat, manifest: &str, reason: &str) {
     let mut applying = command(&leat.endpoint(), "apply -f -").spawn().unwrap();
     applying.stdin.take().unwrap().write_all(manifest.as_bytes()).unwrap();
     let warnings = String::from_utf8(applying.wait_with_output().unwrap().stderr).unwrap();
@@ -122,7 +126,7 @@ fn check_waits(leat: &Leat, manifest: &str, reason: &str) {
 
 #[tokio::test]
 async fn records_and_checkpoints_come_back_twice_and_the_earlier_objects_stay() {
-    let site = Site(tempfile::tempdir().unwrap());
+    let site = Site::new();
     let first = site.start("first", "first");
     apply(&first, &(stream(5, "shardCount: 1") + &delivery("before", 0)));
     put(&first, 0..100);

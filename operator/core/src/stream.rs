@@ -452,7 +452,7 @@ fn refuse(
     if let Some(topology) = &mut topology {
         replicas::confirm(topology, observed);
         if topology.shards.is_changing() {
-            let abandoned = lost_shards::abandoned(stream, topology, observed);
+            let abandoned = lost_shards::abandoned(stream, topology, observed, settings).removed;
             decision.requests = continue_reshard(topology, &abandoned, observed).requests;
             decision.next = Some(RETRY_PAUSE);
         }

@@ -261,7 +261,10 @@ mod tests {
         for (hours, kept) in [(0, 1), (2, 2), (17_024, 17_024), (87_600, 87_600)] {
             let media =
                 decide(&video(&format!("retentionHours: {hours}")), None).changes.remove(0).object;
-            assert_eq!(resource_rules::validate(&active(media)).unwrap().retention_hours, kept);
+            assert_eq!(
+                resource_rules::validate(&active(media)).unwrap().retention_hours,
+                Some(kept)
+            );
         }
     }
 

@@ -155,13 +155,14 @@ async fn forget(stream: &DeliveryStream, parts: &ControllerParts) -> Result<(), 
         return Ok(());
     };
     let existing = topology.shards.shards().iter().filter(|it| it.state != ShardState::Pending);
-    let shard_pods =
+    let shard_pods: Vec<_> =
         existing.map(|it| (it.id, topology.pods_of(it.id).cloned().collect())).collect();
-    pod_requests::forget_consumer(
-        shard_pods,
-        &shards,
-        &names::delivery_consumer(uid),
-        parts.trust.material().tls(),
-    )
-    .await
+    // Otherwise, a new delivery stream with this name would continue where this one stood before a restore.
+    for consumer in
+        [names::delivery_consumer(uid), model::restored_consumer(stream.delivery_stream_name())]
+    {
+        let tls = parts.trust.material().tls();
+        pod_requests::forget_consumer(shard_pods.clone(), &shards, &consumer, tls).await?;
+    }
+    Ok(())
 }

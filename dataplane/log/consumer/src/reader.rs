@@ -79,7 +79,7 @@ impl ConsumerNames {
     pub fn with_alias(self, alias: &str) -> ConsumerNames {
         ConsumerNames {
             alias: Some(alias.to_owned()),
-            restored: Some(shard::restored_consumer(alias)),
+            restored: Some(model::restored_consumer(alias)),
             ..self
         }
     }
@@ -186,12 +186,16 @@ impl ConsumerNames {
         })
     }
 
-    /// Deletes the consumer's checkpoints.
+    /// Deletes the consumer's checkpoints, also those from before a restore.
     ///
     /// # Errors
     /// See [`AppendError`]. The call can be repeated.
     pub async fn forget(&self, shard: &ShardHandle) -> Result<(), AppendError> {
-        shard.forget_consumer(&self.position).await
+        shard.forget_consumer(&self.position).await?;
+        match &self.restored {
+            Some(restored) => shard.forget_consumer(restored).await,
+            None => Ok(()),
+        }
     }
 
     async fn checkpoints(&self, shard: &ShardHandle) -> Result<Checkpoints, AppendError> {

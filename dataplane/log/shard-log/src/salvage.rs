@@ -34,6 +34,8 @@ pub struct SalvagePlan<'a> {
     pub from: Offset,
     /// The offset of the next record. It is at least the survey's end.
     pub end: Offset,
+    /// The time of the last record before `from`, if it is known.
+    pub timestamp_min: UnixMillis,
     pub image: Vec<u8>,
     pub options: Options,
     pub packing: PackMode,
@@ -65,12 +67,12 @@ pub async fn salvage<S: Storage>(
     plan: SalvagePlan<'_>,
     mut progress: impl FnMut(u64),
 ) -> Result<(), SalvageError> {
-    let SalvagePlan { directory, from, end, image, options, packing } = plan;
+    let SalvagePlan { directory, from, end, timestamp_min, image, options, packing } = plan;
     let log = open(storage.clone(), directory, OpenMode::Create(survey.log_id), options).await?;
     let packer = (packing != PackMode::Estimate).then(|| Packer::new(&log.reader, packing));
     let next = survey.start.offset.max(from);
     let mut copy = NewLog { log, packer, image: Some(image), next, entries: Vec::new(), bytes: 0 };
-    let mut timestamp = survey.start.timestamp;
+    let mut timestamp = survey.start.timestamp.max(timestamp_min);
     for run in &survey.runs {
         timestamp = timestamp.max(run.after.timestamp);
         if run.after.offset <= copy.next {

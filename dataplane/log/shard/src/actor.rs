@@ -16,6 +16,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use encryption::Sealer;
+use planted::{Bug, is_planted};
 use shard_log::{LogSnapshot, Reader, Trim, Writer};
 use storage::Storage;
 use tokio::sync::{mpsc, oneshot, watch};
@@ -329,6 +330,23 @@ impl<S: Storage> Actor<S> {
         }
     }
 
+    /// Narrows the limits to the records that the bucket was just seen to have. If that holds a trim back, asks for a check.
+    fn verified(&self, mut limits: Trim, reader: &Reader<S>) -> Trim {
+        let is_due = |limits: &Trim| reader.time_until_trim(limits) == Some(Duration::ZERO);
+        let was_due = is_due(&limits);
+        let tier = &self.state.tier;
+        if let Some(local) = limits.local.as_mut().filter(|_| !is_planted(Bug::TrimBeforeCommit)) {
+            local.uploaded_end = local.uploaded_end.min(tier.verified_end());
+        }
+        if let (Some(end), Some(manifest)) = (reader.oldest_sealed_end(), self.machine.manifest())
+            && was_due
+            && !is_due(&limits)
+        {
+            tier.unverified.send_replace((reader.start_offset()..end, Arc::clone(manifest)));
+        }
+        limits
+    }
+
     async fn maintain(&mut self) {
         if self.failure.is_some() {
             return self.reopen().await;
@@ -350,7 +368,8 @@ impl<S: Storage> Actor<S> {
     }
 
     async fn trim(&mut self) {
-        let limits = self.trim_limits();
+        let reader = self.state.reader.borrow().clone();
+        let Some(limits) = reader.map(|it| self.verified(self.trim_limits(), &it)) else { return };
         let Some(writer) = &mut self.writer else { return };
         let size_before = writer.size_bytes();
         if !self.state.snapshots.are_files_held()

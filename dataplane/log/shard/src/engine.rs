@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
 use std::{io, thread};
 
 use futures_util::future::join_all;
@@ -13,11 +14,12 @@ use shard_log::{FirstHead, Journal, JournalOptions, JournalTask, LogSnapshot, Op
 use storage::{Backend, Storage};
 use tokio::sync::{Semaphore, mpsc, oneshot, watch};
 use tokio::task::JoinHandle;
+use tokio::time::timeout;
 
 use crate::abort::or_abort;
 use crate::actor::{Actor, LogLocation};
 use crate::disk_reserve::DiskReserve;
-use crate::error::Unavailable;
+use crate::error::{ReadError, Unavailable};
 use crate::handle::{Channels, Progress, ShardHandle, Write};
 use crate::metrics::Metrics;
 use crate::options::ShardOptions;
@@ -39,6 +41,8 @@ const JOBS_MAX: usize = 1_024;
 const CONCURRENT_OPENS_MAX: usize = 4;
 /// The smallest budget for reads: two of the largest reads.
 const READ_BYTES_MIN: usize = 32 << 20;
+/// The time for the last uploads of a process. Kubernetes kills a pod 30 s after its stop signal.
+const FLUSH_MAX: Duration = Duration::from_secs(10);
 
 /// The settings of the engine's threads and memory budgets. The engine's memory is bounded by the two budgets
 /// and by the requests in progress.
@@ -86,6 +90,7 @@ enum Job {
     Stop { directory: PathBuf, reply: oneshot::Sender<()> },
     Delete { directory: PathBuf, reply: oneshot::Sender<io::Result<()>> },
     List { reply: oneshot::Sender<Vec<ShardHandle>> },
+    ListDirectory { directory: PathBuf, reply: oneshot::Sender<io::Result<Vec<String>>> },
     CloseAll { reply: oneshot::Sender<()> },
 }
 
@@ -217,16 +222,43 @@ impl Engine {
     /// `Stopped`: the engine has been shut down.
     pub async fn snapshot(&self, hold: &mut FileHold) -> Result<Vec<LogSnapshot>, Unavailable> {
         hold.begin_snapshot();
-        let mut shards = Vec::new();
-        for thread in 0..self.threads.len() {
-            shards.extend(self.ask(thread, |reply| Job::List { reply }).await?);
-        }
+        let shards = self.running().await?;
         let ask = async |shard: ShardHandle| {
             let (reply, log) = oneshot::channel();
             shard.0.writes.send(Write::Snapshot(reply)).await.ok()?;
             log.await.ok()
         };
         Ok(join_all(shards.into_iter().map(ask)).await.into_iter().flatten().collect())
+    }
+
+    /// Uploads what the buckets lack, before a [shutdown](Self::shutdown). A bucket that fails or is slow does not prevent that.
+    pub async fn flush(&self) {
+        let shards = self.running().await.unwrap_or_default();
+        let flushed = timeout(FLUSH_MAX, join_all(shards.iter().map(ShardHandle::flush))).await;
+        let has_failed =
+            |it: &Result<_, _>| matches!(it, Err(ReadError::Unavailable(Unavailable::Bucket(_))));
+        if flushed.map_or(true, |all| all.iter().any(has_failed)) {
+            tracing::warn!(
+                "stopping before all records are uploaded; the rest stays on disk, and follows after the next start"
+            );
+        }
+    }
+
+    /// The names in a directory with logs.
+    ///
+    /// # Errors
+    /// The directory is missing, or the disk failed.
+    pub async fn list_directory(&self, directory: PathBuf) -> io::Result<Vec<String>> {
+        let listed = self.ask(0, |reply| Job::ListDirectory { directory, reply }).await;
+        listed.unwrap_or_else(|stopped| Err(io::Error::other(stopped)))
+    }
+
+    async fn running(&self) -> Result<Vec<ShardHandle>, Unavailable> {
+        let mut shards = Vec::new();
+        for thread in 0..self.threads.len() {
+            shards.extend(self.ask(thread, |reply| Job::List { reply }).await?);
+        }
+        Ok(shards)
     }
 
     /// Stops all shards, and writes a durable mark at the end of each log.
@@ -399,6 +431,10 @@ async fn serve<S: Storage>(
             }
             Job::List { reply } => {
                 let _ = reply.send(thread.shards.values().map(|it| it.handle.clone()).collect());
+            }
+            Job::ListDirectory { directory, reply } => {
+                let listed = thread.storage.list(&directory).await;
+                let _ = reply.send(listed.map(|all| all.into_iter().map(|it| it.name).collect()));
             }
             Job::CloseAll { reply } => {
                 thread.close_all().await;

@@ -221,6 +221,7 @@ pub(crate) enum Read {
     Prefetch { from: Offset, reply: oneshot::Sender<Result<(), ReadError>> },
     TierStatus { reply: oneshot::Sender<Result<TierStatus, ReadError>> },
     Start { reply: oneshot::Sender<Result<Offset, ReadError>> },
+    Flush { reply: oneshot::Sender<Result<(), ReadError>> },
 }
 
 /// The state of a shard after a committed command.
@@ -521,6 +522,14 @@ impl ShardHandle {
     /// As [`sizes`](Self::sizes).
     pub async fn tier_status(&self) -> Result<TierStatus, ReadError> {
         self.ask_read(|reply| Read::TierStatus { reply }).await
+    }
+
+    /// Uploads the committed records and the root now, if the shard uploads at all. Only its own process can ask for this.
+    ///
+    /// # Errors
+    /// The bucket has failed, or the shard is unavailable or does not lead. The call can be repeated.
+    pub async fn flush(&self) -> Result<(), ReadError> {
+        self.ask_read(|reply| Read::Flush { reply }).await
     }
 
     /// Returns the current progress. For a shard on another node, this is the progress that was received last.

@@ -70,6 +70,6 @@ pub use packing::Packing;
 #[cfg(feature = "replication")]
 pub use replica::Pacing;
 pub use replication::{Replication, Transport};
-pub use root::{alias_checkpoint, restored_consumer, restored_start};
+pub use root::{REBUILT_AT, alias_checkpoint, restored_start};
 pub use snapshot::FileHold;
 pub use wire::{LEASE, Leader};

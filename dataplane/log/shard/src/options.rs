@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use encryption::Keyring;
 use membership::Placement;
+use model::StreamUid;
 use planted::{Bug, is_planted};
 
 use crate::machine::Settings;
@@ -22,6 +23,8 @@ pub struct ShardOptions {
     pub placement: Option<Arc<Placement>>,
     /// `None` without tiered storage.
     pub tier: Option<TierOptions>,
+    /// True if another copy of the log may have used its next offsets. The shard then refuses records even before it is closed.
+    pub is_superseded: bool,
 }
 
 /// Replicas need not agree on these settings, because records leave a disk only after their upload is committed.
@@ -29,12 +32,19 @@ pub struct ShardOptions {
 pub struct TierOptions {
     /// The folder with the objects of this shard alone.
     pub folder: tier::Folder,
-    /// For a restored shard, the folder for its root. The objects then belong to an earlier stream, and are never deleted.
-    pub restored_root: Option<tier::Folder>,
+    /// For a restored shard, its new stream and the folder for its root. The objects then belong to an earlier stream, so the
+    /// shard pins them, and deletes none.
+    pub restored: Option<(StreamUid, tier::Folder)>,
     /// The longest time that a record waits for its upload. With `None`, earlier objects are still read and deleted.
     pub upload_interval: Option<Duration>,
     /// Uploaded records leave the disk beyond these limits.
     pub local: Retention,
+}
+
+impl TierOptions {
+    pub(crate) fn root_folder(&self) -> &tier::Folder {
+        self.restored.as_ref().map_or(&self.folder, |(_, folder)| folder)
+    }
 }
 
 impl ShardOptions {
@@ -71,6 +81,7 @@ impl ShardOptions {
             version,
             placement: self.placement.clone(),
             tier: self.tier.clone(),
+            is_superseded: self.is_superseded,
         }
     }
 }

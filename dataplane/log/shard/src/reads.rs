@@ -60,6 +60,7 @@ async fn serve<S: Storage>(
         Read::TierStatus { reply } => {
             let _ = reply.send(state.reader().map(|_| state.tier_status()));
         }
+        Read::Flush { reply } => state.request_flush(reply),
         Read::Start { reply } => {
             let _ = reply.send(state.offset_at(UnixMillis(0), slot).await);
         }

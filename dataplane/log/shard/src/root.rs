@@ -10,9 +10,11 @@
 //! ```
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
-use model::Offset;
+use model::{Offset, RESTORED_CONSUMERS, UnixMillis, restored_consumer};
 use shard_log::{FirstHead, Position};
+use tier::Manifest;
 
 use crate::commit::TERM;
 use crate::machine::{StateMachine, belongs_to};
@@ -20,7 +22,9 @@ use crate::machine::{StateMachine, belongs_to};
 /// The index before the first entry of a restored log. It is not 0, so that new replicas get the image.
 pub(crate) const RESTORED_INDEX: u64 = 1;
 const ALIAS: &str = "/alias/";
-const RESTORED: &str = "restored";
+/// The checkpoint with the time at which a shard was last rebuilt with fewer records or older checkpoints than it had. Users
+/// cannot give this name to a consumer.
+pub const REBUILT_AT: &str = "@rebuilt";
 
 #[must_use]
 pub fn alias_checkpoint(consumer: &str, alias: &str) -> String {
@@ -28,13 +32,8 @@ pub fn alias_checkpoint(consumer: &str, alias: &str) -> String {
 }
 
 #[must_use]
-pub fn restored_consumer(alias: &str) -> String {
-    format!("{RESTORED}/{alias}")
-}
-
-#[must_use]
 pub fn restored_start(alias: &str) -> String {
-    format!("{RESTORED}/{alias}/start")
+    format!("{}/start", restored_consumer(alias))
 }
 
 impl StateMachine {
@@ -42,14 +41,35 @@ impl StateMachine {
         StateMachine { group: None, source_position: None, ..self.clone() }
     }
 
-    /// The first content of a log that continues after the objects of this root.
-    ///
     /// # Errors
     /// A later version of this program has written the root.
-    pub fn restored(root: &[u8]) -> Result<FirstHead, serde_json::Error> {
-        let mut machine = StateMachine::from_image(root)?.root();
-        machine.checkpoints = by_alias(&machine.checkpoints);
-        Ok(machine.first_head(machine.uploaded_end()))
+    pub fn from_root(root: &[u8]) -> Result<StateMachine, serde_json::Error> {
+        Ok(StateMachine::from_image(root)?.root())
+    }
+
+    /// The state for a restored stream, whose consumers have new ids.
+    #[must_use]
+    pub fn restored(self) -> StateMachine {
+        StateMachine { checkpoints: by_alias(&self.checkpoints), ..self }
+    }
+
+    pub fn set_manifest(&mut self, manifest: Manifest) {
+        self.manifest = (manifest.end() != Offset::FIRST).then(|| Arc::new(manifest));
+    }
+
+    /// Takes from a root what a damaged log has lost.
+    pub fn complete_from(&mut self, root: StateMachine) {
+        if self.uploaded_end() < root.uploaded_end() {
+            self.manifest = root.manifest;
+        }
+        if self.checkpoints.is_empty() {
+            self.checkpoints = root.checkpoints;
+        }
+    }
+
+    /// See [`REBUILT_AT`].
+    pub fn mark_rebuilt(&mut self, now: UnixMillis) {
+        self.checkpoints.insert(REBUILT_AT.to_owned(), now.0);
     }
 
     /// The first content of a log that begins at an offset, with this state.
@@ -64,8 +84,10 @@ impl StateMachine {
 /// The checkpoints of an earlier restore stay, unless a consumer has gone on from them.
 fn by_alias(checkpoints: &BTreeMap<String, u64>) -> BTreeMap<String, u64> {
     let mut restored = checkpoints.clone();
-    restored.retain(|name, _| belongs_to(name, RESTORED));
-    for (marker, start) in checkpoints.iter().filter(|(name, _)| !belongs_to(name, RESTORED)) {
+    restored.retain(|name, _| belongs_to(name, RESTORED_CONSUMERS));
+    for (marker, start) in
+        checkpoints.iter().filter(|(name, _)| !belongs_to(name, RESTORED_CONSUMERS))
+    {
         let Some((consumer, alias)) = marker.split_once(ALIAS) else { continue };
         let own =
             checkpoints.iter().filter(|(name, _)| belongs_to(name, consumer) && *name != marker);
@@ -85,7 +107,7 @@ mod tests {
         let root = br#"{"closed_at":null,"checkpoints":{"d-1":5,"d-1/copies":3,"d-1/alias/lake":70,"d-10":9,
             "restored/lake":2,"restored/other":1}}"#;
         assert_eq!(
-            String::from_utf8(StateMachine::restored(root).unwrap().image).unwrap(),
+            String::from_utf8(StateMachine::from_root(root).unwrap().restored().image()).unwrap(),
             r#"{"closed_at":null,"checkpoints":{"restored/lake":5,"restored/lake/copies":3,"restored/lake/start":70,"restored/other":1}}"#
         );
     }

@@ -20,7 +20,7 @@ use crate::options::ShardOptions;
 use crate::read_ahead::ReadAheadSlot;
 use crate::snapshot::Snapshots;
 use crate::throttle::Throttle;
-use crate::tier_state::{NO_BUCKET, TierState};
+use crate::tier_state::{Flush, NO_BUCKET, TierState};
 
 /// Batches with their part of the memory budget.
 pub(crate) type ReservedBatches = (Vec<Batch>, Option<OwnedSemaphorePermit>);
@@ -109,6 +109,20 @@ impl<S: Storage> SharedShard<S> {
         let problem = self.tier.problems.borrow().first();
         let problem = lacks_bucket.then(|| NO_BUCKET.to_owned()).or(problem);
         TierStatus { bucket_bytes: manifest.bytes(), problem }
+    }
+
+    pub(crate) fn request_flush(&self, reply: oneshot::Sender<Result<(), ReadError>>) {
+        let uploads =
+            self.options.borrow().tier.as_ref().is_some_and(|it| it.upload_interval.is_some());
+        match uploads.then(|| self.reader()).transpose() {
+            Ok(Some(_)) => {
+                let mut flushes = self.tier.flushes.borrow_mut();
+                flushes.retain(|flush| !flush.reply.is_closed());
+                flushes.push(Flush { end: self.progress.borrow().commit_end, reply });
+                self.tier.flush_requested.notify_waiters();
+            }
+            done => drop(reply.send(done.map(drop))),
+        }
     }
 
     /// `machine` must have only committed commands.

@@ -1,15 +1,17 @@
 //! What the uploader of a shard shares with its other tasks, and what goes wrong with its bucket.
 
 use std::cell::{Cell, RefCell};
+use std::ops::Range;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
 use model::Offset;
-use tier::Folder;
-use tokio::sync::mpsc;
+use tier::{Folder, Manifest};
+use tokio::sync::{Notify, mpsc, oneshot, watch};
 use tokio::time::Instant;
 
+use crate::error::{ReadError, Unavailable};
 use crate::handle::Write;
 use crate::machine::StateMachine;
 use crate::metrics::CountedShard;
@@ -18,6 +20,8 @@ use crate::replication::Replication;
 pub(crate) const NO_BUCKET: &str = "older records are in a bucket that neither the stream nor the default names; set tieredStorage again";
 /// The time for which the status shows a failed read.
 const READ_FAILURE_SHOWN: Duration = Duration::from_secs(60);
+/// The time for which a check of the bucket allows trims. A sleeping replica trims only once a minute.
+const VERIFIED_FOR: Duration = Duration::from_secs(2 * 60);
 
 pub(crate) struct TierState {
     pub(crate) mailbox: mpsc::WeakSender<Write>,
@@ -27,6 +31,18 @@ pub(crate) struct TierState {
     pub(crate) problems: RefCell<Problems>,
     /// The end of the last stored object, committed or not.
     pub(crate) stored_end: Cell<Offset>,
+    /// The records that wait for a check of the bucket before they leave the disk, and the manifest with their objects.
+    pub(crate) unverified: watch::Sender<(Range<Offset>, Arc<Manifest>)>,
+    /// The end of the records that the bucket had at its last check, and the time of that check.
+    pub(crate) verified: Cell<Option<(Offset, Instant)>>,
+    pub(crate) flushes: RefCell<Vec<Flush>>,
+    pub(crate) flush_requested: Notify,
+}
+
+/// A caller that waits until a root in the bucket covers the records before `end`.
+pub(crate) struct Flush {
+    pub(crate) end: Offset,
+    pub(crate) reply: oneshot::Sender<Result<(), ReadError>>,
 }
 
 impl TierState {
@@ -34,8 +50,30 @@ impl TierState {
         mailbox: mpsc::WeakSender<Write>,
         replication: Option<Arc<Replication>>,
     ) -> TierState {
-        let (cold_reads, problems, stored_end) = Default::default();
-        TierState { mailbox, replication, cold_reads, problems, stored_end }
+        let (cold_reads, problems, stored_end, unverified, verified, flushes, flush_requested) =
+            Default::default();
+        TierState {
+            mailbox,
+            replication,
+            cold_reads,
+            problems,
+            stored_end,
+            unverified,
+            verified,
+            flushes,
+            flush_requested,
+        }
+    }
+
+    pub(crate) fn verified_end(&self) -> Offset {
+        let recent = self.verified.get().filter(|(_, at)| at.elapsed() < VERIFIED_FOR);
+        recent.map_or(Offset::FIRST, |(end, _)| end)
+    }
+
+    pub(crate) fn fail_flushes(&self, why: &Unavailable) {
+        for flush in self.flushes.take() {
+            let _ = flush.reply.send(Err(why.clone().into()));
+        }
     }
 
     /// A member of the shard's group that runs an earlier version of the protocol, and so lacks its commands.
@@ -55,13 +93,15 @@ pub(crate) enum Activity {
     Upload,
     Deletion,
     Root,
+    Verification,
+    Pin,
 }
 
 /// For the status, the metrics and the log.
 #[derive(Default)]
 pub(crate) struct Problems {
     /// By activity.
-    failures: [Option<String>; 3],
+    failures: [Option<String>; 5],
     failing: Option<CountedShard>,
     late: Option<(String, CountedShard)>,
     read_failure: Option<(String, Instant)>,
@@ -83,6 +123,12 @@ impl Problems {
             ),
             Activity::Root => tracing::warn!(
                 "storing the root of a shard failed, a restore would miss its newest objects: {why}"
+            ),
+            Activity::Verification => tracing::warn!(
+                "uploaded records stay on disk until the bucket is seen to have them: {why}"
+            ),
+            Activity::Pin => tracing::warn!(
+                "pinning restored objects failed, their earlier stream may delete them until a retry succeeds: {why}"
             ),
             Activity::Deletion => {
                 tracing::warn!("deleting expired objects failed, will retry: {why}")

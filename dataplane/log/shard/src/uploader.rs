@@ -1,14 +1,16 @@
 //! Uploads the committed records of a shard, and deletes its expired objects. It works only while this process leads the shard.
 //!
 //! ```text
-//!  upload:    read the log ─► store an object ─► commit it to the manifest ─► each replica trims its log
+//!  upload:    read the log ─► store an object ─► commit it to the manifest
+//!  trim:      each replica checks that the bucket has the objects ─► it trims its log
 //!  deletion:  commit the new start of the manifest ─► delete the objects before it
 //!  root:      the manifest or the checkpoints change ─► store a copy, for a restore
 //! ```
 //!
-//! Each step can be repeated, also by a former leader. A failure never fails the shard: the records stay on disk.
+//! Each step can be repeated, also by a former leader. A failure never fails the shard: the records stay on disk. Only the
+//! check before a trim also runs on followers.
 
-use std::cell::RefMut;
+use std::cell::{Cell, RefMut};
 use std::ops::Range;
 use std::rc::Rc;
 use std::time::Duration;
@@ -28,7 +30,9 @@ use crate::handle::Write;
 use crate::machine::{Command, StateMachine};
 use crate::options::TierOptions;
 use crate::shared::SharedShard;
-use crate::tier_state::{Activity, Problems};
+use crate::tier_state::{Activity, Flush, Problems};
+
+mod safeguards;
 
 /// The time between two checks of the records that wait.
 const BACKLOG_PAUSE: Duration = Duration::from_secs(1);
@@ -53,9 +57,21 @@ pub(crate) struct Uploader {
 
 impl Uploader {
     pub(crate) fn start<S: Storage>(shard: &Rc<SharedShard<S>>, options: TierOptions) -> Uploader {
-        let worker = Worker { shard: Rc::clone(shard), options: options.clone() };
+        let worker = Worker {
+            shard: Rc::clone(shard),
+            options: options.clone(),
+            is_compared: Cell::new(false),
+        };
+        // The bucket may be another one now.
+        shard.tier.verified.take();
         let task = tokio::task::spawn_local(or_abort(async move {
-            tokio::join!(worker.upload_all(), worker.expire_all(), worker.store_roots());
+            tokio::join!(
+                worker.upload_all(),
+                worker.expire_all(),
+                worker.store_roots(),
+                worker.verify_all(),
+                worker.pin_all()
+            );
         }));
         Uploader { options, task }
     }
@@ -81,6 +97,11 @@ enum StepError {
     OldPod(String),
     #[error("the disk has no room to commit a change of the bucket; free a few MiB on it")]
     DiskFull,
+    #[error(
+        "{0} has the records up to offset {1}, but this log has not uploaded them: it went back in time, or a copy of it runs. \
+         To continue in a new folder, restore this disk as a backup"
+    )]
+    OtherHistory(String, Offset),
     /// The state of the shard has changed, or the shard reports its own failure.
     #[error("the step was interrupted")]
     Interrupted,
@@ -89,11 +110,14 @@ enum StepError {
 struct Worker<S: Storage> {
     shard: Rc<SharedShard<S>>,
     options: TierOptions,
+    /// True once the root in the bucket is known to be of this log.
+    is_compared: Cell<bool>,
 }
 
 impl<S: Storage> Drop for Worker<S> {
     fn drop(&mut self) {
         self.shard.tier.problems.take();
+        self.shard.tier.fail_flushes(&Unavailable::Bucket("the settings have changed".into()));
     }
 }
 
@@ -117,48 +141,66 @@ impl<S: Storage> Worker<S> {
 
     async fn store_roots(&self) {
         let Some(interval) = self.options.upload_interval else { return };
-        let folder = self.options.restored_root.as_ref().unwrap_or(&self.options.folder);
+        let folder = self.options.root_folder();
         let (mut writer, mut pause) = (RootWriter::new(folder), RETRY_PAUSE_MIN);
-        let (mut stored, mut millis) = (StateMachine::default(), 0);
+        let (mut stored, mut millis) = (None, 0);
         loop {
-            let root = self.until_root_is_due(&stored, interval).await;
-            millis = self.shard.clock.now().0.max(millis + 1);
-            let (version, content) = ((root.uploaded_end().0, millis), root.image().into());
-            let write = async move { (writer.write(version, content).await, writer) };
-            let result;
-            (result, writer) = folder.tiering().spawn(write).await;
-            if self.finish_step(Activity::Root, result.map_err(Into::into), &mut pause).await {
-                stored = root;
-                sleep(interval.min(ROOT_PAUSE)).await;
+            let (root, flushes) = self.until_root_is_due(stored.as_ref(), interval).await;
+            let mut result = self.compare_root().await;
+            if result.is_ok() {
+                millis = self.shard.clock.now().0.max(millis + 1);
+                let end = root.manifest().map_or(0, |it| it.highest_end().0);
+                let (version, content) = ((end, millis), root.image().into());
+                let write = async move { (writer.write(version, content).await, writer) };
+                let written;
+                (written, writer) = folder.tiering().spawn(write).await;
+                result = written.map_err(Into::into);
+            }
+            match result {
+                Ok(()) => flushes.into_iter().for_each(|flush| drop(flush.reply.send(Ok(())))),
+                Err(_) => self.shard.tier.flushes.borrow_mut().extend(flushes),
+            }
+            if self.finish_step(Activity::Root, result, &mut pause).await {
+                stored = Some(root);
+                if !self.is_flushing() {
+                    self.pause(interval.min(ROOT_PAUSE)).await;
+                }
             }
         }
     }
 
-    /// Checkpoints change all the time, so they wait for the interval.
-    async fn until_root_is_due(&self, stored: &StateMachine, interval: Duration) -> StateMachine {
+    /// Returns the root, and the flushes that it completes. Checkpoints change all the time, so they wait for the interval.
+    /// The first root is due at once, so that a restore can tell an empty shard from a missing folder.
+    async fn until_root_is_due(
+        &self,
+        stored: Option<&StateMachine>,
+        interval: Duration,
+    ) -> (StateMachine, Vec<Flush>) {
         let mut checkpoints_due = Instant::now() + interval;
         loop {
-            self.until_leading().await;
+            let uploaded_end = self.backlog(&self.until_leading().await).start;
             {
                 let machine = &self.shard.progress.borrow().machine;
-                let is_due =
-                    checkpoints_due <= Instant::now() && machine.checkpoints != stored.checkpoints;
-                if is_due
-                    || machine.manifest != stored.manifest
-                    || machine.closed_at != stored.closed_at
-                {
-                    return machine.root();
+                let mut flushes = self.shard.tier.flushes.borrow_mut();
+                let flushes = Vec::from_iter(flushes.extract_if(.., |it| it.end <= uploaded_end));
+                let is_outdated = |stored: &StateMachine| {
+                    checkpoints_due <= Instant::now() && machine.checkpoints != stored.checkpoints
+                        || machine.manifest != stored.manifest
+                        || machine.closed_at != stored.closed_at
+                };
+                if !flushes.is_empty() || stored.is_none_or(is_outdated) {
+                    return (machine.root(), flushes);
                 }
             }
             if checkpoints_due <= Instant::now() {
                 checkpoints_due = Instant::now() + interval;
             }
-            sleep(BACKLOG_PAUSE).await;
+            self.pause(BACKLOG_PAUSE).await;
         }
     }
 
     async fn expire_all(&self) {
-        if self.options.restored_root.is_some() {
+        if self.options.restored.is_some() {
             return;
         }
         let interval = self.options.upload_interval.unwrap_or(Duration::MAX).min(EXPIRY_PAUSE_MAX);
@@ -170,6 +212,15 @@ impl<S: Storage> Worker<S> {
                 sleep(interval).await;
             }
         }
+    }
+
+    fn is_flushing(&self) -> bool {
+        !self.shard.tier.flushes.borrow().is_empty()
+    }
+
+    /// Sleeps, unless a flush is requested meanwhile, or makes progress.
+    async fn pause(&self, time: Duration) {
+        let _ = timeout(time, self.shard.tier.flush_requested.notified()).await;
     }
 
     /// Reports the result, and pauses after a failure. Returns true after a success.
@@ -187,9 +238,14 @@ impl<S: Storage> Worker<S> {
                 return true;
             }
             Err(StepError::Interrupted) => {}
-            Err(error) => self.problems().report_failure(activity, folder, error.to_string()),
+            Err(error) => {
+                if matches!(activity, Activity::Upload | Activity::Root) {
+                    self.shard.tier.fail_flushes(&Unavailable::Bucket(error.to_string().into()));
+                }
+                self.problems().report_failure(activity, folder, error.to_string());
+            }
         }
-        sleep(*pause).await;
+        self.pause(*pause).await;
         *pause = (*pause * 2).min(RETRY_PAUSE_MAX);
         false
     }
@@ -209,6 +265,7 @@ impl<S: Storage> Worker<S> {
                 return reader;
             }
             self.shard.tier.problems.take();
+            self.shard.tier.fail_flushes(&Unavailable::NotLeader);
             // The worker has the sender.
             let _ = progress.changed().await;
         }
@@ -247,7 +304,11 @@ impl<S: Storage> Worker<S> {
                 return Ok(has_waited);
             }
             self.set_late(false);
-            let _ = timeout(BACKLOG_PAUSE.min(due - Instant::now()), reader.next_change()).await;
+            tokio::select! {
+                biased;
+                () = self.pause(BACKLOG_PAUSE.min(due - Instant::now())) => {}
+                _ = reader.next_change() => {}
+            }
             has_waited = true;
         }
     }
@@ -272,6 +333,7 @@ impl<S: Storage> Worker<S> {
             && self.shard.local_limits(machine).is_some_and(is_too_large);
         let backlog_bytes_max = self.options.folder.tiering().limits.backlog_bytes;
         blocks_trim
+            || self.is_flushing()
             || machine.closed_at().is_some()
             || backlog_bytes_max <= reader.payload_bytes_from(from)
     }
@@ -288,6 +350,7 @@ impl<S: Storage> Worker<S> {
 
     async fn upload_one(&self) -> Result<(), StepError> {
         self.check_versions()?;
+        self.compare_root().await?;
         let (folder, reader) = (&self.options.folder, self.reader()?);
         let tiering = folder.tiering();
         let backlog = self.backlog(&reader);
@@ -304,7 +367,11 @@ impl<S: Storage> Worker<S> {
         let folder = folder.clone();
         let change = tiering.spawn(async move { folder.upload(&manifest, object).await }).await?;
         self.shard.tier.stored_end.set(end);
-        self.commit(change.ok_or(StepError::Interrupted)?).await
+        self.commit(change.ok_or(StepError::Interrupted)?).await?;
+        if self.is_flushing() {
+            self.shard.tier.flush_requested.notify_waiters();
+        }
+        Ok(())
     }
 
     /// Returns an object with the first of these records, and the offset after them.
@@ -351,11 +418,12 @@ impl<S: Storage> Worker<S> {
             (self.options.folder.clone(), self.shard.manifest(), self.shard.horizon());
         let tiering = self.options.folder.tiering();
         let delete_up_to = |end| {
-            let folder = self.options.folder.clone();
-            tiering.spawn(async move { folder.delete_up_to(end).await })
+            let (folder, now) = (self.options.folder.clone(), self.shard.clock.retention_time());
+            tiering.spawn(async move { folder.delete_up_to(end, now).await })
         };
         let find = async move { folder.find_expired(&manifest, horizon).await };
         if let Some(change) = tiering.spawn(find).await? {
+            self.compare_root().await?;
             if let (Change::Expire { start, .. }, true) =
                 (&change, is_planted(Bug::DeleteBeforeManifest))
             {
@@ -365,8 +433,10 @@ impl<S: Storage> Worker<S> {
         }
         let start = self.shard.manifest().start();
         if *deleted_end != start {
-            delete_up_to(start).await?;
-            *deleted_end = start;
+            self.compare_root().await?;
+            if delete_up_to(start).await? {
+                *deleted_end = start;
+            }
         }
         Ok(())
     }

@@ -9,6 +9,14 @@ use futures_util::future::BoxFuture;
 /// The error is a message for people.
 pub type BucketRequest<'a, T> = BoxFuture<'a, Result<T, String>>;
 
+/// An object in the listing of a folder.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ListedObject {
+    /// The key without the folder.
+    pub name: String,
+    pub bytes: u64,
+}
+
 /// A folder is the start of keys, with a slash at its end. The caller limits the time of all requests.
 pub trait Bucket: Send + Sync {
     /// Names a key for people, as in `s3://bucket/key`.
@@ -20,8 +28,13 @@ pub trait Bucket: Send + Sync {
     /// Returns `None` if the object does not exist.
     fn get<'a>(&'a self, key: &'a str, range: Range<u64>) -> BucketRequest<'a, Option<Bytes>>;
 
-    /// Returns the first keys at any depth of a folder, without the folder, in ascending order.
-    fn list<'a>(&'a self, folder: &'a str, count_max: usize) -> BucketRequest<'a, Vec<String>>;
+    /// Returns the first objects at any depth of a folder whose names come after `after`, in ascending order.
+    fn list<'a>(
+        &'a self,
+        folder: &'a str,
+        after: &'a str,
+        count_max: usize,
+    ) -> BucketRequest<'a, Vec<ListedObject>>;
 
     /// Returns the names of the folders directly in a folder, without slashes.
     fn folders<'a>(&'a self, folder: &'a str) -> BucketRequest<'a, Vec<String>>;

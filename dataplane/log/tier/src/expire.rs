@@ -16,8 +16,9 @@ impl Folder {
         manifest: &Manifest,
         horizon: UnixMillis,
     ) -> Result<Option<Change>, TierError> {
-        let mut parts = manifest.pages.iter().chain(&manifest.objects).copied();
-        let mut newest = parts.rfind(|it| it.last_timestamp < horizon);
+        // The gap of a repair can have an earlier time than the records before it, which must not expire with it.
+        let parts = manifest.pages.iter().chain(&manifest.objects).copied();
+        let mut newest = parts.take_while(|it| it.last_timestamp < horizon).last();
         let mut expired_bytes = 0;
         let first_kept = manifest.pages.iter().find(|page| horizon <= page.last_timestamp);
         if let Some(page) = first_kept.filter(|page| page.first_timestamp < horizon) {

@@ -9,15 +9,14 @@ use std::time::Duration;
 use bytes::Bytes;
 use tokio::time::timeout;
 
-use crate::bucket::{Bucket, BucketRequest, TierError};
+use crate::bucket::{Bucket, BucketRequest, ListedObject, TierError};
 use crate::metrics::{Operation, RequestLabels};
-use crate::object_ref::end_in_name;
 use crate::tiering::Tiering;
 
 const REQUEST_MAX: Duration = Duration::from_secs(30);
 /// An upload gets one more second for each part of this size.
 const PUT_BYTES_PER_SECOND_MIN: usize = 256 << 10;
-/// S3 lists and deletes at most this number of keys in one request.
+/// S3 lists at most this number of keys in one request.
 pub(crate) const KEYS_MAX: usize = 1_000;
 
 /// A bucket, as all shards of a process share it.
@@ -69,39 +68,16 @@ impl Folder {
         self.request(Operation::List, "", REQUEST_MAX, self.shared.bucket.folders(&self.path)).await
     }
 
-    /// Deletes the roots, objects and pages in this folder.
-    ///
-    /// # Errors
-    /// The bucket has failed. The call can be repeated.
-    pub async fn delete_all(&self) -> Result<(), TierError> {
-        self.delete_roots().await?;
-        self.delete_up_to(model::Offset(u64::MAX)).await
-    }
-
-    /// Deletes the objects and pages that end at `end` or before. Keys that Leat has not written stay.
-    ///
-    /// # Errors
-    /// The bucket has failed. The call can be repeated.
-    pub async fn delete_up_to(&self, end: model::Offset) -> Result<(), TierError> {
-        loop {
-            let mut names = self.list(KEYS_MAX).await?;
-            let is_last = names.len() < KEYS_MAX;
-            names.retain(|name| end_in_name(name).is_some_and(|it| it <= end));
-            self.delete(&names).await?;
-            if is_last || names.is_empty() {
-                return Ok(());
-            }
-        }
-    }
-
     /// # Errors
     /// The bucket has failed. The call can be repeated.
     pub async fn delete(&self, names: &[String]) -> Result<(), TierError> {
-        let Some(first) = names.first() else { return Ok(()) };
-        let keys: Vec<_> = names.iter().map(|name| self.key(name)).collect();
-        // Google Cloud Storage needs a request for each key.
-        let delete = self.shared.bucket.delete(&keys);
-        self.request(Operation::Delete, first, REQUEST_MAX * 4, delete).await
+        for names in names.chunks(KEYS_MAX) {
+            let keys: Vec<_> = names.iter().map(|name| self.key(name)).collect();
+            // Each key takes a request.
+            let delete = self.shared.bucket.delete(&keys);
+            self.request(Operation::Delete, &names[0], REQUEST_MAX * 4, delete).await?;
+        }
+        Ok(())
     }
 
     pub(crate) fn is_failing(&self) -> bool {
@@ -116,11 +92,38 @@ impl Folder {
         self.shared.bucket.url(&self.key(name)).into()
     }
 
+    /// Returns the names of all objects at any depth of this folder.
+    ///
     /// # Errors
     /// The bucket has failed.
-    pub async fn list(&self, count_max: usize) -> Result<Vec<String>, TierError> {
-        let list = self.shared.bucket.list(&self.path, count_max);
+    pub async fn names(&self) -> Result<Vec<String>, TierError> {
+        Ok(self.list_until("", |_| false).await?.into_iter().map(|it| it.name).collect())
+    }
+
+    pub(crate) async fn list(
+        &self,
+        after: &str,
+        count_max: usize,
+    ) -> Result<Vec<ListedObject>, TierError> {
+        let list = self.shared.bucket.list(&self.path, after, count_max);
         self.request(Operation::List, "", REQUEST_MAX, list).await
+    }
+
+    /// Lists the names after `after`, in as many requests as it takes to reach the end, or a name that `is_enough`.
+    pub(crate) async fn list_until(
+        &self,
+        after: &str,
+        is_enough: impl Fn(&str) -> bool,
+    ) -> Result<Vec<ListedObject>, TierError> {
+        let mut all: Vec<ListedObject> = Vec::new();
+        loop {
+            let part = self.list(all.last().map_or(after, |it| &it.name), KEYS_MAX).await?;
+            let is_last = part.get(KEYS_MAX - 1).is_none_or(|last| is_enough(&last.name));
+            all.extend(part);
+            if is_last {
+                return Ok(all);
+            }
+        }
     }
 
     /// # Errors

@@ -14,12 +14,15 @@
 //! - An object counts once the shard has committed its [`Change`] to the [`Manifest`].
 //! - Only keys that end before the committed start of the manifest are deleted. This rule also removes the objects that were
 //!   never committed, and the pages that were merged.
-//! - A copy of the manifest is in the shard's root, for a restore.
+//! - A copy of the manifest is in the shard's root, for a restore. The listing tells which objects came after it.
+//! - A restored stream has a [`Pin`] in each folder that it reads. No deletion takes the objects that a pin covers.
 //!
 //! The crate `shard` decides when to upload and to delete. The program implements [`Bucket`].
 
 mod bucket;
 mod cache;
+mod compare;
+mod delete;
 mod download;
 mod expire;
 mod folder;
@@ -28,18 +31,21 @@ mod metrics;
 mod object;
 mod object_ref;
 mod page;
+mod pin;
 mod read;
 mod root;
 mod table;
 mod tiering;
 mod upload;
 
-pub use bucket::{Bucket, BucketRequest, TierError};
+pub use bucket::{Bucket, BucketRequest, ListedObject, TierError};
+pub use compare::Verification;
 pub use folder::{Folder, SharedBucket};
 pub use manifest::{Change, Manifest};
 pub use metrics::Metrics;
 pub use object::ObjectBuilder;
 pub use object_ref::ObjectRef;
+pub use pin::Pin;
 pub use read::ColdRead;
 pub use root::{RootVersion, RootWriter};
 pub use tiering::{Limits, Tiering};

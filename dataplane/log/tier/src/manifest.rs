@@ -17,6 +17,9 @@ pub struct Manifest {
     start: u64,
     /// The end of the newest object, also after it has expired.
     end: u64,
+    /// The highest end before a [`Change::Rewind`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    rewound_from: Option<u64>,
     /// The size of the expired objects in the first page.
     expired_bytes: u64,
     pub(crate) pages: Vec<ObjectRef>,
@@ -32,6 +35,9 @@ pub enum Change {
     Append { after: u64, object: ObjectRef, page: Option<ObjectRef> },
     /// Removes the objects up to `start`. None of them has a record after `last_ms`.
     Expire { start: u64, last_ms: u64, expired_bytes: u64 },
+    /// Drops the objects after `end`, so that their records are uploaded again. Has no effect unless the manifest ends at
+    /// `after`. If `end` is within a page, `page` has the objects that remain of it.
+    Rewind { after: u64, end: u64, page: Option<ObjectRef> },
 }
 
 impl Manifest {
@@ -50,6 +56,12 @@ impl Manifest {
     #[must_use]
     pub fn end(&self) -> Offset {
         Offset(self.end)
+    }
+
+    /// The highest end that the manifest has ever had. No root of its own history has a higher one.
+    #[must_use]
+    pub fn highest_end(&self) -> Offset {
+        Offset(self.rewound_from.unwrap_or_default().max(self.end))
     }
 
     /// The arrival time of the newest record, unless it has expired.
@@ -89,6 +101,13 @@ impl Manifest {
                 self.pages.retain(|it| start < it.end.0);
                 self.objects.retain(|it| start < it.end.0);
             }
+            Change::Rewind { after, .. } if after != self.end => {}
+            Change::Rewind { end, page, .. } => {
+                (self.rewound_from, self.end) = (Some(self.highest_end().0), end);
+                self.pages.retain(|it| it.end.0 <= end);
+                self.pages.extend(page);
+                self.objects.retain(|it| it.end.0 <= end);
+            }
         }
     }
 
@@ -99,6 +118,13 @@ impl Manifest {
         let part = ObjectRef::from((offset, offset, ms, ms, bytes, 65_536, u32::MAX));
         let objects = vec![part; crate::Limits::STANDARD.page_objects_min];
         let pages = vec![part; PAGES_MAX];
-        Manifest { start: offset, end: offset, expired_bytes: bytes, pages, objects }
+        Manifest {
+            start: offset,
+            end: offset,
+            rewound_from: Some(offset),
+            expired_bytes: bytes,
+            pages,
+            objects,
+        }
     }
 }

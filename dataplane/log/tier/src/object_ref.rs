@@ -44,11 +44,33 @@ impl ObjectRef {
     }
 }
 
-/// Returns the end in the name of an object or a page, and `None` for any other name.
-pub(crate) fn end_in_name(name: &str) -> Option<Offset> {
-    let (stem, extension) = name.rsplit_once('.')?;
-    let (end, _) = stem.split_once('-').filter(|(end, _)| end.len() == 20)?;
-    [OBJECT_EXTENSION, PAGE_EXTENSION].contains(&extension).then_some(Offset(end.parse().ok()?))
+/// What the name of an object or a page tells about it.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct ObjectName {
+    pub(crate) first: Offset,
+    pub(crate) end: Offset,
+    pub(crate) checksum: u32,
+    pub(crate) is_page: bool,
+}
+
+impl ObjectName {
+    /// Returns `None` for a name that Leat has not written.
+    pub(crate) fn parse(name: &str) -> Option<ObjectName> {
+        let (stem, extension) = name.rsplit_once('.')?;
+        let (end, rest) = stem.split_once('-').filter(|(end, _)| end.len() == 20)?;
+        let (first, checksum) = rest.split_once('-')?;
+        [OBJECT_EXTENSION, PAGE_EXTENSION].contains(&extension).then_some(ObjectName {
+            first: Offset(first.parse().ok()?),
+            end: Offset(end.parse().ok()?),
+            checksum: u32::from_str_radix(checksum, 16).ok()?,
+            is_page: extension == PAGE_EXTENSION,
+        })
+    }
+
+    /// A text that comes after the names that end at `end` or before, and before all others.
+    pub(crate) fn after(end: Offset) -> String {
+        format!("{:020}.", end.0)
+    }
 }
 
 impl From<Numbers> for ObjectRef {

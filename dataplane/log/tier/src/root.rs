@@ -9,7 +9,7 @@
 use bytes::Bytes;
 
 use crate::bucket::TierError;
-use crate::folder::{Folder, KEYS_MAX};
+use crate::folder::Folder;
 use crate::table::checksum;
 
 const SUBFOLDER: &str = "root";
@@ -44,34 +44,65 @@ impl RootName {
 /// Stores the roots of a folder, and deletes the earlier ones.
 pub struct RootWriter {
     folder: Folder,
-    /// The only root, if that is known. It saves a listing.
+    /// The last root that was written, unless a newer one exists. It saves a listing.
     stored: Option<RootName>,
+    /// True if earlier roots have stayed, because the bucket has refused their deletion.
+    has_leftovers: bool,
 }
 
 impl RootWriter {
     #[must_use]
     pub fn new(folder: &Folder) -> RootWriter {
-        RootWriter { folder: folder.subfolder(SUBFOLDER), stored: None }
+        RootWriter { folder: folder.subfolder(SUBFOLDER), stored: None, has_leftovers: false }
     }
 
+    /// Succeeds once the root is stored. Earlier roots that cannot be deleted do no harm.
+    ///
     /// # Errors
     /// The bucket has failed. The call can be repeated.
     pub async fn write(&mut self, version: RootVersion, content: Bytes) -> Result<(), TierError> {
         let name = RootName { version, bytes: content.len() as u64, checksum: checksum(&content) };
-        let stored = self.stored.take();
+        let previous = self.stored.take();
         self.folder.put(&name.text(), content).await?;
-        let all = match stored {
-            Some(stored) => vec![stored],
-            None => names(&self.folder).await?,
-        };
-        let earlier = all.iter().filter(|it| **it < name).map(RootName::text);
-        self.folder.delete(&Vec::from_iter(earlier)).await?;
-        self.stored = Some(name).filter(|name| all.iter().all(|it| it <= name));
+        self.stored = Some(name);
+        let deleted = self.delete_earlier(name, previous).await;
+        if let (Err(error), false) = (&deleted, self.has_leftovers) {
+            tracing::warn!(
+                "earlier roots stay in the bucket until it allows their deletion: {error}"
+            );
+        }
+        self.has_leftovers = deleted.is_err();
         Ok(())
+    }
+
+    /// A bucket that refuses deletions gets one attempt for each root, and no listing, which would grow without end.
+    async fn delete_earlier(
+        &mut self,
+        name: RootName,
+        previous: Option<RootName>,
+    ) -> Result<(), TierError> {
+        if let Some(previous) = previous.filter(|it| *it < name) {
+            self.folder.delete(&[previous.text()]).await?;
+            if !self.has_leftovers {
+                return Ok(());
+            }
+        }
+        let all = names(&self.folder).await?;
+        self.stored.take_if(|name| all.iter().any(|it| *name < *it));
+        let earlier = all.iter().filter(|it| **it < name).map(RootName::text);
+        self.folder.delete(&Vec::from_iter(earlier)).await
     }
 }
 
 impl Folder {
+    /// Returns the version of the newest root, if there is one.
+    ///
+    /// # Errors
+    /// The bucket has failed.
+    pub async fn root_version(&self) -> Result<Option<RootVersion>, TierError> {
+        Ok(names(&self.subfolder(SUBFOLDER)).await?.iter().map(|it| it.version).max())
+    }
+
     /// Returns the newest root, if there is one.
     ///
     /// # Errors
@@ -99,5 +130,5 @@ impl Folder {
 }
 
 async fn names(roots: &Folder) -> Result<Vec<RootName>, TierError> {
-    Ok(roots.list(KEYS_MAX).await?.iter().filter_map(|name| RootName::parse(name)).collect())
+    Ok(roots.names().await?.iter().filter_map(|name| RootName::parse(name)).collect())
 }

@@ -5,7 +5,7 @@ use std::marker::PhantomData;
 
 use bytes::{BufMut, Bytes};
 
-const TRAILER_BYTES: usize = 8;
+pub(crate) const TRAILER_BYTES: usize = 8;
 
 pub(crate) trait Row: Sized {
     const BYTES: usize;

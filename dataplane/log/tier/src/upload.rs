@@ -18,7 +18,7 @@ impl Folder {
             return Ok(memory);
         }
         drop(memory);
-        self.list(1).await?;
+        self.list("", 1).await?;
         Ok(self.tiering().reserve_upload_memory(bytes).await)
     }
 

@@ -6,11 +6,12 @@ use std::sync::Arc;
 use auth::Policy;
 use membership::Placement;
 use model::{
-    Boundaries, ConsumerName, ScaleLimits, ShardId, ShardMap, StreamName, StreamUid, UnixMillis,
+    Boundaries, ConsumerName, ScaleLimits, Shard, ShardId, ShardMap, StreamName, StreamUid,
+    UnixMillis,
 };
 use resources::lease_table::TableSchema;
 use resources::tiered_storage::TieredStorage;
-use resources::{StreamDataKey, StreamOrigin};
+use resources::{StreamConsumer, StreamDataKey, StreamOrigin};
 
 /// A stream: its desired and its actual state.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -60,6 +61,8 @@ pub struct Settings {
     /// The stream's own fields, without the default of the installation.
     pub tiered_storage: Option<Arc<TieredStorage>>,
     pub restore_from: Option<String>,
+    /// The shards that come back from the bucket although records are missing. A single process does not store this.
+    pub abandoned_shards: Vec<ShardId>,
     /// True if `storage.deletionPolicy` is `Retain`.
     pub retains_data: bool,
     /// True on Kubernetes for the storage of another resource, whose records are not uploaded.
@@ -130,6 +133,18 @@ pub struct Consumer {
     pub created: UnixMillis,
     pub tags: BTreeMap<String, String>,
     pub policy: Option<Arc<Policy>>,
+}
+
+impl Consumer {
+    #[must_use]
+    pub fn to_resource(&self, name: &ConsumerName) -> StreamConsumer {
+        StreamConsumer {
+            name: name.to_string(),
+            created_ms: self.created.0,
+            tags: self.tags.clone(),
+            resource_policy: self.policy.as_ref().map(|policy| policy.text().to_owned()),
+        }
+    }
 }
 
 /// A key that records are encrypted with, itself encrypted.
@@ -218,6 +233,32 @@ impl Stream {
         self.origins.iter().find(|origin| shard.0 < origin.next_shard)
     }
 
+    /// The master key for new records.
+    #[must_use]
+    pub fn master_key(&self) -> Option<&str> {
+        let key = self.data_keys.iter().find(|key| Some(key.number) == self.settings.encryption);
+        key.map(|key| key.key_id.as_str())
+    }
+
+    /// The first shard after the last restore. Its id tells this history of the stream from all others.
+    #[must_use]
+    pub fn first_own_shard(&self) -> Option<&Shard> {
+        let next_shard = self.origins.last()?.next_shard;
+        self.shards.shards().iter().find(|shard| next_shard <= shard.id.0)
+    }
+
+    /// The origin of a stream that continues this one.
+    #[must_use]
+    pub fn to_origin(&self, folder: String) -> StreamOrigin {
+        StreamOrigin {
+            folder,
+            next_shard: self.shards.next_id(),
+            data_keys: self.data_keys.iter().map(StreamDataKey::from).collect(),
+            version_on_volumes: None,
+            created_ms: Some(self.created.0),
+        }
+    }
+
     /// A stream in phase `CREATING`, without tags, policy, consumers or data keys.
     #[must_use]
     pub fn new(
@@ -255,6 +296,7 @@ impl Default for Settings {
             retention_bytes_per_shard: None,
             tiered_storage: None,
             restore_from: None,
+            abandoned_shards: Vec::new(),
             retains_data: false,
             is_hidden: false,
             table: None,

@@ -101,18 +101,12 @@ struct LazyBucket {
     /// The region that S3 reported.
     found_region: OnceCell<String>,
     has_uploaded: AtomicBool,
-    /// The client, with the secrets that were current when it was created. `None` before the first upload, and
-    /// after the store refused the secrets.
+    /// The client, with the secrets that were current when it was created. `None` before the first request, and after
+    /// a failed one.
     client: Mutex<Option<Client>>,
 }
 
-/// An open bucket.
-#[derive(Clone)]
-struct Client {
-    store: Arc<dyn ObjectStore>,
-    /// True if the bucket's region could not be found out, so that the client may use a wrong one.
-    is_preliminary: bool,
-}
+type Client = Arc<dyn ObjectStore>;
 
 impl Store for LazyBucket {
     fn put<'a>(&'a self, key: &'a str, bytes: Bytes, metadata: ObjectMetadata<'a>) -> Putting<'a> {
@@ -123,11 +117,7 @@ impl Store for LazyBucket {
                 options.attributes.insert(Attribute::ContentEncoding, encoding.into());
             }
             let upload = async |client: &Client| {
-                client
-                    .store
-                    .put_opts(&path(key), bytes.clone().into(), options.clone())
-                    .await
-                    .map(drop)
+                client.put_opts(&path(key), bytes.clone().into(), options.clone()).await.map(drop)
             };
             let client = self.client().await?;
             let mut put = upload(&client).await;
@@ -140,13 +130,9 @@ impl Store for LazyBucket {
                 }
             }
             self.has_uploaded.fetch_or(put.is_ok(), Ordering::Relaxed);
-            let is_refused = matches!(
-                put,
-                Err(object_store::Error::PermissionDenied { .. }
-                    | object_store::Error::Unauthenticated { .. })
-            );
-            if is_refused || (client.is_preliminary && put.is_err()) {
-                // Create a new client for the next upload, because the Secrets may have been replaced.
+            if put.is_err() {
+                // The Secrets may have been replaced, or the region was a guess. The status does not tell: S3 answers an
+                // expired token with 400.
                 *self.client.lock().await = None;
             }
             put.map_err(|source| failed(self.bucket.name(), source))
@@ -154,7 +140,7 @@ impl Store for LazyBucket {
     }
 
     fn objects(&self) -> Opening<'_> {
-        Box::pin(async move { Ok(self.open(RetryConfig::default(), Acl::None).await?.store) })
+        Box::pin(async move { self.open(RetryConfig::default(), Acl::None).await })
     }
 
     fn check(&self) -> BoxFuture<'_, Result<(), StoreError>> {
@@ -163,7 +149,7 @@ impl Store for LazyBucket {
             if self.has_uploaded.load(Ordering::Relaxed) {
                 return Ok(());
             }
-            let store = self.open(one_attempt(), Acl::None).await?.store;
+            let store = self.open(one_attempt(), Acl::None).await?;
             let Err(error) = store.get(&path(CHECKED_KEY)).await else { return Ok(()) };
             let (bucket, text) = (self.bucket.name(), error.to_string());
             match (FATAL_CODES.into_iter().find(|code| text.contains(code)), error) {
@@ -187,16 +173,13 @@ impl LazyBucket {
 
     async fn open(&self, retry: RetryConfig, acl: Acl) -> Result<Client, StoreError> {
         let secrets = &*self.stores.secrets;
-        let mut is_preliminary = false;
-        let store = match &self.bucket {
+        Ok(match &self.bucket {
             Bucket::S3(s3) => {
                 let s3 = &self.stores.bindings.bucket(s3)?;
                 let region = match s3::region(s3, &self.stores.region) {
                     Some(region) => region,
                     None => {
-                        let found = self.find_region(s3).await;
-                        is_preliminary = found.is_none();
-                        found.unwrap_or_else(|| self.stores.region.clone())
+                        self.find_region(s3).await.unwrap_or_else(|| self.stores.region.clone())
                     }
                 };
                 s3::open(s3, &region, secrets, retry, acl)?
@@ -207,8 +190,7 @@ impl LazyBucket {
                 let files_dir = self.stores.files_dir.as_ref().ok_or(StoreError::NoDirectories)?;
                 Arc::new(directory::Directory::new(files_dir.join(path)))
             }
-        };
-        Ok(Client { store, is_preliminary })
+        })
     }
 
     async fn find_region(&self, s3: &S3Bucket) -> Option<String> {

@@ -9,7 +9,7 @@ use catalog::{
     Stream as CatalogStream,
 };
 use model::{Boundaries, ScaleLimits, ShardMap, UnixMillis, limits};
-use resource_rules::identity::annotation;
+use resource_rules::identity::{annotated_shards, annotation};
 use resource_rules::{
     Topology, ValidMode, decode_boundaries, encode_boundaries, names, retention_hours_range,
     validate,
@@ -36,7 +36,7 @@ fn to_entry(resource: &Stream, header: Header) -> Result<CatalogStream, String> 
         name,
         uid,
         version,
-        created,
+        created: status.origins.last().and_then(|it| it.created_ms).map_or(created, UnixMillis),
         phase: phase(resource, &status, &shards, &desired, &settings),
         settings,
         tags: resource.spec.tags.clone(),
@@ -106,6 +106,7 @@ fn settings(resource: &Stream, data_keys: &[DataKey]) -> Settings {
         retention_bytes_per_shard: spec.storage.as_ref().and_then(|s| s.retention_bytes_per_shard),
         tiered_storage: spec.tiered_storage.clone().map(Arc::new),
         restore_from: spec.restore_from.clone(),
+        abandoned_shards: annotated_shards(resource, names::ABANDON_SHARDS).unwrap_or_default(),
         retains_data: spec.storage.as_ref().and_then(|it| it.deletion_policy)
             == Some(DeletionPolicy::Retain),
         is_hidden: resource.is_hidden(),
@@ -211,7 +212,7 @@ fn edit(
 ) -> ResourceEdit<Stream> {
     let mut status = resource.status.clone().unwrap_or_default();
     status.data_keys = wanted.data_keys.iter().map(StreamDataKey::from).collect();
-    status.consumers = wanted.consumers.iter().map(|(name, c)| encode_consumer(name, c)).collect();
+    status.consumers = wanted.consumers.iter().map(|(name, c)| c.to_resource(name)).collect();
     let is_changed = current.data_keys != wanted.data_keys || current.consumers != wanted.consumers;
     let mut spec = resource.spec.clone();
     if current.desired != wanted.desired {
@@ -294,15 +295,6 @@ fn consumers(stored: &[StreamConsumer]) -> Result<BTreeMap<model::ConsumerName, 
         Ok((name, Consumer { created, tags: consumer.tags.clone(), policy }))
     };
     stored.iter().map(decode).collect()
-}
-
-fn encode_consumer(name: &model::ConsumerName, consumer: &Consumer) -> StreamConsumer {
-    StreamConsumer {
-        name: name.to_string(),
-        created_ms: consumer.created.0,
-        tags: consumer.tags.clone(),
-        resource_policy: consumer.policy.as_ref().map(|policy| policy.text().to_owned()),
-    }
 }
 
 const METRICS: [(ShardLevelMetric, ShardMetric); 7] = [

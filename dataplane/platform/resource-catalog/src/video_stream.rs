@@ -141,8 +141,11 @@ impl LocalResource for resources::VideoStream {
     }
 
     fn configure(&self, entry: &mut VideoStream, _: UnixMillis) -> Result<(), String> {
-        if entry.spec != self.spec {
-            (entry.spec, entry.revision) = (self.spec.clone(), entry.revision + 1);
+        // Going back to the default would delete fragments.
+        let retention_hours = self.spec.retention_hours.or(entry.spec.retention_hours);
+        let wanted = VideoStreamSpec { retention_hours, ..self.spec.clone() };
+        if entry.spec != wanted {
+            (entry.spec, entry.revision) = (wanted, entry.revision + 1);
         }
         Ok(())
     }

@@ -24,3 +24,12 @@ pub struct Origin {
     pub sequence_number: SequenceNumber,
     pub arrival: UnixMillis,
 }
+
+/// The start of the names that checkpoints get in a restored shard.
+pub const RESTORED_CONSUMERS: &str = "restored";
+
+/// The name under which a restored shard has the checkpoints of the delivery stream with this name.
+#[must_use]
+pub fn restored_consumer(alias: &str) -> String {
+    format!("{RESTORED_CONSUMERS}/{alias}")
+}

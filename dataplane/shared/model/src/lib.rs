@@ -30,7 +30,7 @@ mod time;
 
 pub use boundaries::{Boundaries, BoundariesError};
 pub use clock_jump::{JUMP_DELAY, JumpFilter, PendingJump};
-pub use delivery::{DeliveryRecord, Origin};
+pub use delivery::{DeliveryRecord, Origin, RESTORED_CONSUMERS, restored_consumer};
 pub use format_level::FormatLevel;
 pub use hash_key::{HashKey, HashKeyRange, ParseHashKeyError};
 pub use log_sizes::LogSizes;

@@ -1,10 +1,11 @@
 //! The steps of a reshard in progress: open the children's logs, close the parents' logs, finish.
 //!
 //! A parent is closed only after its children are open, because once it is closed, writes wait for the children.
+//! Each split and merge finishes by itself, so a damaged shard holds up no other.
 //! Every step can be repeated. After a crash, a new process therefore starts with an empty [`LogStates`], asks for the
 //! next step and continues.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::{Offset, ShardId, ShardMap, ShardState, UnixMillis};
 
@@ -19,6 +20,8 @@ pub enum LogState {
         end: Offset,
         at: UnixMillis,
     },
+    /// The log does not open, so it cannot be closed.
+    Failed,
 }
 
 /// The known states. The state of a missing shard has not been reported yet.
@@ -33,31 +36,61 @@ pub enum ReshardStep {
     CloseParents(Vec<ShardId>),
     /// Store this map, in which the children own the hash keys of their parents.
     Finish(ShardMap),
+    /// Only reshards with a failed parent are left, such as this one. Their other parents stay open.
+    Blocked(ShardId),
 }
 
 impl ShardMap {
     /// The next step of the reshard, or of the stream's creation, that is in progress.
     #[must_use]
     pub fn next_step(&self, logs: &LogStates) -> ReshardStep {
-        let mut parents = Vec::from_iter(self.being_restored().iter().map(|shard| shard.id));
-        let pending = self.in_state(ShardState::Pending);
-        let (restored, children) = pending.split_at(parents.len());
+        let restored = Vec::from_iter(self.being_restored().iter().map(|shard| shard.id));
+        let parents_of = |child: ShardId| {
+            let parents = self
+                .get(child)
+                .map(|it| [it.parent, it.adjacent_parent])
+                .into_iter()
+                .flatten()
+                .flatten();
+            parents.filter(|id| self.get(*id).is_some_and(|it| it.state == ShardState::Closing))
+        };
+        let has_failed = |id: &ShardId| logs.get(id) == Some(&LogState::Failed);
+        let (pending, blocked): (Vec<_>, Vec<_>) = self
+            .in_state(ShardState::Pending)
+            .into_iter()
+            .partition(|id| !parents_of(*id).any(|it| has_failed(&it)));
+        if pending.is_empty()
+            && let Some(failed) = blocked.into_iter().flat_map(parents_of).find(has_failed)
+        {
+            return ReshardStep::Blocked(failed);
+        }
+        let children = &pending[restored.len()..];
         if children.iter().any(|child| logs.get(child) != Some(&LogState::Open))
             || !restored.iter().all(|shard| logs.contains_key(shard))
         {
             return ReshardStep::OpenChildren(pending);
         }
-        parents.extend(self.in_state(ShardState::Closing));
-        let closed = parents.iter().filter_map(|parent| match logs.get(parent)? {
+        // The restored shards can only be closed together, because no shard owns their hash keys.
+        let reshards = match restored.is_empty() {
+            true => {
+                BTreeSet::from_iter(children.iter().map(|child| Vec::from_iter(parents_of(*child))))
+            }
+            false => BTreeSet::from([restored]),
+        };
+        let end_of = |parent: &ShardId| match logs.get(parent)? {
             LogState::Closed { end, at } => Some((*parent, *end, *at)),
-            LogState::Open => None,
-        });
-        let closed: Vec<_> = closed.collect();
-        if closed.len() < parents.len() {
-            return ReshardStep::CloseParents(parents);
+            LogState::Open | LogState::Failed => None,
+        };
+        let done = Vec::from_iter(
+            reshards
+                .iter()
+                .filter_map(|parents| parents.iter().map(end_of).collect::<Option<Vec<_>>>()),
+        );
+        if done.is_empty() && !reshards.is_empty() {
+            return ReshardStep::CloseParents(reshards.into_iter().flatten().collect());
         }
         let mut finished = self.clone();
-        finished.finish(&closed);
+        finished.finish(&done.concat());
         ReshardStep::Finish(finished)
     }
 
@@ -130,10 +163,12 @@ mod tests {
                     }
                     ReshardStep::Finish(finished) => {
                         map = finished;
-                        assert!(!map.is_changing());
                         self.known.clear();
-                        return map;
+                        if !map.is_changing() {
+                            return map;
+                        }
                     }
+                    ReshardStep::Blocked(_) => unreachable!("no log fails"),
                 }
             }
         }
@@ -188,24 +223,59 @@ mod tests {
         }
     }
 
-    #[test]
-    fn a_reshard_finishes_only_when_all_parents_are_closed() {
+    fn resharding(from: u32, to: u32) -> ShardMap {
         let uniform = |count| Boundaries::uniform(count).unwrap();
-        let mut process = Process::new(Vec::new());
-        let mut map = process.finish(ShardMap::new(&uniform(2), NOW));
-        plan(&map, &uniform(4)).iter().for_each(|reshard| map.begin(reshard, NOW));
-        let [parents, children] = [vec![ShardId(0), ShardId(1)], (2..6).map(ShardId).collect()];
-        let mut logs = LogStates::new();
-        assert_eq!(map.next_step(&logs), ReshardStep::OpenChildren(children));
+        let mut map = Process::new(Vec::new()).finish(ShardMap::new(&uniform(from), NOW));
+        plan(&map, &uniform(to)).iter().for_each(|reshard| map.begin(reshard, NOW));
+        map
+    }
+
+    fn ids(numbers: impl IntoIterator<Item = u32>) -> Vec<ShardId> {
+        numbers.into_iter().map(ShardId).collect()
+    }
+
+    #[test]
+    fn each_split_finishes_when_its_own_parent_is_closed() {
+        let (map, mut logs) = (resharding(2, 4), LogStates::new());
+        assert_eq!(map.next_step(&logs), ReshardStep::OpenChildren(ids(2..6)));
         logs.extend((2..6).map(|child| (ShardId(child), LogState::Open)));
-        assert_eq!(map.next_step(&logs), ReshardStep::CloseParents(parents.clone()));
+        assert_eq!(map.next_step(&logs), ReshardStep::CloseParents(ids(0..2)));
         logs.insert(ShardId(0), LogState::Closed { end: Offset(9), at: NOW });
         logs.insert(ShardId(1), LogState::Open);
-        assert_eq!(map.next_step(&logs), ReshardStep::CloseParents(parents));
+        let ReshardStep::Finish(map) = map.next_step(&logs) else { panic!("one is closed") };
+        assert_eq!(Vec::from_iter(map.owners().map(|it| it.id)), ids([2, 3, 1]));
+        assert_eq!(map.next_step(&logs), ReshardStep::CloseParents(ids([1])));
         logs.insert(ShardId(1), LogState::Closed { end: Offset(3), at: NOW });
         let ReshardStep::Finish(finished) = map.next_step(&logs) else { panic!("all are closed") };
-        assert_eq!(finished.boundaries(), Some(uniform(4)));
+        assert_eq!(finished.boundaries(), Boundaries::uniform(4).ok());
         let closed = |id| finished.get(ShardId(id)).map(|shard| shard.state);
         assert_eq!(closed(1), Some(ShardState::Closed { at: NOW, end: Offset(3) }));
+    }
+
+    #[test]
+    fn the_neighbour_of_a_failed_shard_stays_open_and_other_merges_finish() {
+        let (map, mut logs) = (resharding(4, 2), LogStates::from([(ShardId(0), LogState::Failed)]));
+        assert_eq!(map.next_step(&logs), ReshardStep::OpenChildren(ids([5])));
+        logs.insert(ShardId(5), LogState::Open);
+        assert_eq!(map.next_step(&logs), ReshardStep::CloseParents(ids([2, 3])));
+        logs.extend(
+            ids([2, 3]).into_iter().map(|id| (id, LogState::Closed { end: Offset(9), at: NOW })),
+        );
+        let ReshardStep::Finish(map) = map.next_step(&logs) else { panic!("both are closed") };
+        assert_eq!(Vec::from_iter(map.owners().map(|it| it.id)), ids([0, 1, 5]));
+        assert_eq!(map.next_step(&logs), ReshardStep::Blocked(ShardId(0)));
+    }
+
+    #[test]
+    fn two_forks_of_one_map_share_no_new_id() {
+        let map = resharding(3, 2);
+        let new_ids = |after_ms| {
+            let forked = map.clone().forked(UnixMillis(NOW.0 + after_ms)).unwrap();
+            assert_eq!(forked.in_state(ShardState::Open), []);
+            BTreeSet::from_iter(forked.in_state(ShardState::Pending))
+        };
+        let (first, second) = (new_ids(0), new_ids(60_000));
+        assert!(first.is_disjoint(&second));
+        assert!(first.iter().chain(&second).all(|id| map.next_id() + 1_000 <= id.0));
     }
 }

@@ -14,8 +14,11 @@
 
 use crate::{Boundaries, HashKey, HashKeyRange, Offset, ShardId, UnixMillis};
 
-/// The ids that a restore leaves out. Consumers may know shards that had not reached the bucket yet.
-const RESTORE_ID_GAP: u32 = 1_000;
+/// The fewest ids that a restore leaves out. Consumers may know shards that came after the restored state.
+const RESTORE_ID_GAP_MIN: u32 = 1_000;
+/// The time adds up to this number, so that two restores of one state get different ids too. Tables and leases name shards
+/// only by their ids.
+const RESTORE_ID_GAP_SPREAD: u64 = 4_000_000;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Shard {
@@ -98,9 +101,18 @@ impl ShardMap {
         parents.extend(self.being_restored().iter().map(|shard| shard.id));
         self.finish(&Vec::from_iter(parents.into_iter().map(|id| (id, Offset::FIRST, now))));
         let boundaries = self.boundaries()?;
-        self.next_id = self.next_id.checked_add(RESTORE_ID_GAP)?;
+        Some((self.forked(now)?.pending(), boundaries))
+    }
+
+    /// The map of a stream that continues from a copy of its logs: all open shards begin to close, and their children get ids
+    /// that no other copy has. `None` if no ids are left.
+    #[must_use]
+    pub fn forked(mut self, now: UnixMillis) -> Option<ShardMap> {
+        let gap = RESTORE_ID_GAP_MIN + (now.0 % RESTORE_ID_GAP_SPREAD) as u32;
+        self.next_id = self.next_id.checked_add(gap).filter(|id| *id < u32::MAX / 8 * 7)?;
+        self.in_state(ShardState::Pending).into_iter().for_each(|id| self.renumber_pending(id));
         self.in_state(ShardState::Open).into_iter().for_each(|id| self.begin_halving(id, now));
-        Some((self.pending(), boundaries))
+        Some(self)
     }
 
     /// The same shards, whose logs all have to be opened first.

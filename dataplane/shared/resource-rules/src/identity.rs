@@ -59,6 +59,14 @@ pub fn annotation<'a>(metadata: &'a ObjectMeta, name: &str) -> Option<&'a str> {
     metadata.annotations.as_ref()?.get(name).map(String::as_str)
 }
 
+/// The shards in an annotation that can be replaced.
+#[must_use]
+pub fn annotated_shards(stream: &resources::Stream, name: &str) -> Option<Vec<model::ShardId>> {
+    let numbers =
+        annotation(&stream.metadata, name)?.split(',').filter(|_| !stream.has_fixed_shards());
+    Some(numbers.filter_map(|number| number.trim().parse().ok().map(model::ShardId)).collect())
+}
+
 /// The value of the annotation for a resource that began with this uid.
 #[must_use]
 pub fn identity_of(metadata: &ObjectMeta, uid: &str) -> String {

@@ -13,7 +13,7 @@ use crate::validate::{Refusals, SpecError, check_tiered_storage};
 /// The environment variable with the default of a cluster, for [`parse_cluster_default`].
 pub const VARIABLE: &str = "LEAT_TIERED_STORAGE";
 const LOCAL_HOURS: u32 = 6;
-const UPLOAD_INTERVAL_SECONDS: u32 = 600;
+const UPLOAD_INTERVAL_SECONDS: u32 = 60;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TierSettings {
@@ -187,7 +187,7 @@ mod tests {
             (it.location.folder("s", 1), seconds, it.local_age.as_secs() / 3600, it.local_bytes)
         };
         let (folder, bytes) = ("leat/s-0000000000000001".to_owned(), Some(5_000_000));
-        assert_eq!(resolve(None, false), (folder.clone(), Some(600), 2, bytes));
+        assert_eq!(resolve(None, false), (folder.clone(), Some(60), 2, bytes));
         assert_eq!(resolve(None, true), (folder.clone(), None, 2, bytes));
         assert_eq!(resolve(Some("{enabled: false}"), false), (folder, None, 2, bytes));
         let own = "{gcs: {bucket: own}, localHours: 0, uploadIntervalSeconds: 5}";

@@ -19,7 +19,7 @@ use std::num::NonZeroU64;
 use std::sync::Arc;
 
 use auth::Policy;
-use model::{Boundaries, HashKey, StreamName, limits};
+use model::{Boundaries, HashKey, ShardId, StreamName, limits};
 use resources::tiered_storage::TieredStorage;
 use resources::{
     DeletionPolicy, DistributionStrategy, Limits, Mode, ShardLevelMetric, Stream, StreamOrigin,
@@ -33,6 +33,9 @@ pub use delivery_stream::{delivery_settings, fixed_in_delivery_stream, validate_
 pub use face_collection::validate_face_collection;
 pub use lease_table::validate_lease_table;
 pub use video_stream::validate_video_stream;
+
+use crate::identity::annotated_shards;
+use crate::names;
 
 pub(crate) use refusals::Refusals;
 pub(crate) use tiered_storage::check_tiered_storage;
@@ -54,7 +57,8 @@ pub struct ValidStream {
     pub name: StreamName,
     /// The wanted boundaries; `None` keeps those of an existing stream.
     pub boundaries: Option<Boundaries>,
-    pub retention_hours: u32,
+    /// `None` keeps that of an existing stream in a single process.
+    pub retention_hours: Option<u32>,
     /// The maximum size of a record.
     pub record_kib_max: u32,
     /// True if shards have the throughput limits of AWS.
@@ -63,6 +67,8 @@ pub struct ValidStream {
     pub retention_bytes_per_shard: Option<NonZeroU64>,
     pub tiered_storage: Option<Arc<TieredStorage>>,
     pub restore_from: Option<String>,
+    /// The shards whose missing records a user has given up.
+    pub abandoned_shards: Vec<ShardId>,
     /// True if the deletion policy is `Retain`.
     pub retains_data: bool,
     pub mode: ValidMode,
@@ -156,12 +162,13 @@ pub fn validate(stream: &Stream) -> Result<ValidStream, Vec<SpecError>> {
         Ok(name) if errors.is_empty() => Ok(ValidStream {
             name,
             boundaries,
-            retention_hours,
+            retention_hours: spec.retention_period_hours,
             record_kib_max,
             aws_limits: spec.limits == Some(Limits::Aws),
             retention_bytes_per_shard: storage.retention_bytes_per_shard.and_then(NonZeroU64::new),
             tiered_storage: spec.tiered_storage.clone().map(Arc::new),
             restore_from: spec.restore_from.clone(),
+            abandoned_shards: annotated_shards(stream, names::ABANDON_SHARDS).unwrap_or_default(),
             retains_data: storage.deletion_policy == Some(DeletionPolicy::Retain),
             mode,
             warm_mib_per_second: spec.warm_throughput_mibps,
@@ -316,7 +323,11 @@ mod tests {
         let got = match validate(&stream) {
             Ok(valid) => {
                 let count = valid.boundaries.map(|boundaries| boundaries.starting().len());
-                format!("{} shards, {} hours", count.unwrap_or(0), valid.retention_hours)
+                format!(
+                    "{} shards, {} hours",
+                    count.unwrap_or(0),
+                    valid.retention_hours.unwrap_or(24)
+                )
             }
             Err(errors) => errors.iter().map(ToString::to_string).collect::<Vec<_>>().join(" | "),
         };

@@ -141,7 +141,7 @@ pub struct StreamSpec {
     pub shard_boundaries: Option<Vec<String>>,
 
     /// How long records are kept, in hours: 24 to 8760, except in the storage of a video stream. 24
-    /// when not set.
+    /// when not set; leat standalone then keeps the value of an existing stream.
     #[schemars(range(min = 1, max = 87600))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub retention_period_hours: Option<u32>,
@@ -480,6 +480,9 @@ pub struct StreamOrigin {
     /// If its logs were found on the volumes: the version of its last settings.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub version_on_volumes: Option<u64>,
+    /// Its creation time in the AWS API, which the restored stream keeps, in Unix milliseconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub created_ms: Option<u64>,
 }
 
 impl StreamOrigin {
@@ -490,7 +493,9 @@ impl StreamOrigin {
         let version = former.metadata.resource_version.as_ref().and_then(|it| it.parse().ok());
         let version =
             StreamOrigin::version_base(&status.origins).saturating_add(version.unwrap_or(0));
+        let created = former.created().and_then(|it| u64::try_from(it.0.as_millisecond()).ok());
         StreamOrigin {
+            created_ms: status.origins.last().and_then(|it| it.created_ms).or(created),
             folder: format!("{}-{id:016x}", former.stream_name()),
             next_shard: status.next_shard,
             data_keys: status.data_keys,

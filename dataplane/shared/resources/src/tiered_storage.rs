@@ -45,7 +45,7 @@ pub struct TieredStorage {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub local_bytes_per_shard: Option<u64>,
 
-    /// The longest time that a record waits for its upload, in seconds. 600 when not set.
+    /// The longest time that a record waits for its upload, in seconds. 60 when not set.
     #[schemars(range(min = 5, max = 21600))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub upload_interval_seconds: Option<u32>,

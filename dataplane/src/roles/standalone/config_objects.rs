@@ -80,6 +80,13 @@ impl ConfigObjects {
     }
 }
 
+impl Secrets for ConfigObjects {
+    fn get(&self, of: &SecretRef) -> Result<Vec<u8>, MissingSecret> {
+        let bytes = self.entry(&format!("secret/{}", of.name), &of.key);
+        bytes.map(<[u8]>::to_vec).ok_or_else(|| MissingSecret::Entry(of.clone()))
+    }
+}
+
 fn file_in(data_dir: &Path) -> PathBuf {
     data_dir.join(DIRECTORY).join("objects.json")
 }
@@ -137,8 +144,8 @@ impl Secrets for ConfigStore {
         if !of.is_bound && self.reserved.contains(&of.name) {
             return Err(MissingSecret::Reserved(of.name.clone()));
         }
-        if let Some(bytes) = self.current().entry(&format!("secret/{}", of.name), &of.key) {
-            return Ok(bytes.to_vec());
+        if let Ok(bytes) = self.current().get(of) {
+            return Ok(bytes);
         }
         let all = self.deliveries.list(None, usize::MAX);
         let owner = all.iter().find(|it| DeliveryStream::secret_name(&it.name) == of.name);

@@ -20,7 +20,7 @@ use shard::Shards;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 
-use super::hidden_streams::{self, HiddenStreamError, master_key};
+use super::hidden_streams::{self, HiddenStreamError};
 use crate::services::intake::DeliveryErrors;
 
 /// The interval between retries.
@@ -91,7 +91,7 @@ pub(super) async fn wait_until_serving(
             let wanted = wanted_master_key(stream).filter(|key_id| keys.contains(key_id));
             source.is_some_and(|source| {
                 matches!(source.phase, Phase::Active | Phase::Updating)
-                    && (wanted.is_none() || master_key(&source) == wanted)
+                    && (wanted.is_none() || source.master_key() == wanted)
             })
         };
         match stream.phase {
@@ -254,7 +254,7 @@ impl Deliveries {
             let current = sources.get(&stream.name);
             spec.encryption = current
                 .as_deref()
-                .and_then(master_key)
+                .and_then(Stream::master_key)
                 .map(|id| Encryption { key_id: id.to_owned() });
             delivery_errors.set(stream.uid, Some(why));
         }

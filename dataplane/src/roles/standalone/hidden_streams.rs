@@ -92,13 +92,6 @@ async fn reconcile_all<T: StreamOwner>(
     remove_orphans(hidden, |stream| owned.contains(&stream.uid)).await && is_done
 }
 
-/// The master key for new records.
-pub(super) fn master_key(stream: &Stream) -> Option<&str> {
-    let number = stream.settings.encryption?;
-    let key = stream.data_keys.iter().find(|key| key.number == number);
-    key.map(|key| key.key_id.as_str())
-}
-
 /// Takes one step towards the spec. Returns true once the stream accepts records. The caller repeats this after each change
 /// of the catalog.
 pub(super) async fn reconcile(

@@ -249,7 +249,9 @@ pub(super) async fn apply(
 }
 
 fn restore_error(current: &Stream, wanted: &str) -> Option<String> {
-    match current.awaits_restore() || !current.origins.is_empty() {
+    match current.awaits_restore()
+        || current.origins.iter().any(|it| it.version_on_volumes.is_none())
+    {
         true => check_restore_from(wanted, &current.origins).err(),
         false => {
             Some("is only for a new stream; delete this one first, or choose another name".into())
@@ -335,12 +337,17 @@ fn configure(
         ValidMode::OnDemand { min, max } => (Mode::OnDemand, ScaleLimits { min, max }),
     };
     stream.settings = Settings {
-        retention_hours: wanted.retention_hours,
+        // Going back to the default would delete records.
+        retention_hours: wanted.retention_hours.unwrap_or(current.retention_hours),
         record_kib_max: wanted.record_kib_max,
         limits: if wanted.aws_limits { RecordLimits::Aws } else { RecordLimits::Unlimited },
         retention_bytes_per_shard: wanted.retention_bytes_per_shard.map(u64::from),
         tiered_storage: wanted.tiered_storage.clone(),
         restore_from: wanted.restore_from.clone(),
+        abandoned_shards: match stream.shards.owners().len() {
+            0 => wanted.abandoned_shards.clone(),
+            _ => current.abandoned_shards.clone(),
+        },
         retains_data: wanted.retains_data,
         is_hidden: false,
         table: None,

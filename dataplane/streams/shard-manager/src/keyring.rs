@@ -120,6 +120,7 @@ mod tests {
                 next_shard: 1,
                 data_keys: stream.data_keys.drain(..).map(|it| (&it).into()).collect(),
                 version_on_volumes: Some(1),
+                created_ms: None,
             });
             stream.uid = StreamUid(uid);
         }

@@ -5,6 +5,8 @@
 
 mod directories;
 mod engine;
+mod fork;
+mod former_shards;
 mod former_streams;
 mod journal_metrics;
 mod keyring;
@@ -14,12 +16,15 @@ mod on_demand;
 mod receipt_metrics;
 mod reconciler;
 mod restore;
+mod restore_source;
 mod retention_clock;
 mod table_backup;
 mod tiers;
+mod uploaded_shard;
 
 pub use directories::{shard_directory, stream_directory};
 pub use engine::{EngineSettings, log_options, start_engine};
+pub use fork::{ForkedUid, fork_streams};
 pub use former_streams::keep_former_stream;
 pub use manager::ShardManager;
 pub use node::{Node, NodeOptions, Placements};
@@ -28,3 +33,4 @@ pub use reconciler::Reconciler;
 pub use restore::RestoreErrors;
 pub use retention_clock::RetentionClock;
 pub use tiers::{OpenBucket, Tiers};
+pub use uploaded_shard::UploadedShard;

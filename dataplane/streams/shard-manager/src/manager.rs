@@ -1,6 +1,6 @@
 //! Opens, configures and removes the shards of this process.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::io;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -10,11 +10,14 @@ use anyhow::Context;
 use catalog::{DataKey, Phase, RecordLimits, Settings, Stream};
 use encryption::MasterKeys;
 use futures_util::future::join_all;
-use model::{Shard, ShardId, StreamUid, UnixMillis};
+use model::{Shard, ShardId, ShardState, StreamUid, UnixMillis};
 use resource_rules::identity::FormerStream;
 use resource_rules::stream_uid;
 use resources::StreamOrigin;
-use shard::{Engine, Retention, ShardHandle, ShardKey, ShardOptions, Shards, Throughput};
+use shard::{
+    Engine, ReadError, Retention, ShardHandle, ShardKey, ShardOptions, Shards, Throughput,
+    Unavailable,
+};
 use shard_log::{FirstHead, OpenMode};
 use table_store::TableBackup;
 
@@ -24,6 +27,9 @@ use crate::keyring::{has_newest_key, keyring, keyring_of_restored};
 use crate::restore::{self, RestorePlan};
 use crate::table_backup::{self, TableBackups};
 use crate::tiers::{StreamFolders, Tiers};
+use crate::uploaded_shard::UploadedShard;
+
+const NO_BUCKET: &str = "the stream has no bucket; set tieredStorage";
 
 pub struct ShardManager {
     engine: Engine,
@@ -83,7 +89,7 @@ impl ShardManager {
         let Some(tiers) = &self.tiers else { return };
         match stream.settings.table {
             Some(_) => self.table_backups.start(stream, tiers, &self.shards, &self.keys),
-            None => tiers.store_root(stream, || restore::describe(stream, None)),
+            None => tiers.store_root(stream),
         }
     }
 
@@ -96,7 +102,10 @@ impl ShardManager {
             let folders = self.folders(stream)?;
             match stream.settings.table {
                 Some(_) => table_backup::plan(stream, &folders, &self.keys, now).await,
-                None => restore::plan(stream, &folders, &self.keys, now).await,
+                None => {
+                    let horizon = self.tiers()?.horizon(stream);
+                    restore::plan(stream, &folders, &self.keys, (now, horizon)).await
+                }
             }
         };
         plan.await.context("spec.restoreFrom")
@@ -114,9 +123,74 @@ impl ShardManager {
         }
         let needs_bucket =
             |it: &&StreamOrigin| it.version_on_volumes.is_none() || self.has_bucket(stream);
-        match stream.origin_of(shard).filter(needs_bucket) {
-            Some(_) => restore::first_head(stream, shard, &self.folders(stream)?).await,
-            None => Ok(FirstHead::default()),
+        if stream.origin_of(shard).filter(needs_bucket).is_none() {
+            return Ok(FirstHead::default());
+        }
+        let folders = self.folders(stream)?.of_shard(&stream.origins, shard);
+        let uploaded = UploadedShard::read(&folders, self.tiers()?.horizon(stream)).await?;
+        let machine = uploaded.machine.restored();
+        Ok(machine.first_head(machine.uploaded_end()))
+    }
+
+    /// The content of a closed log that replaces a lost one, and has its uploaded records.
+    pub(crate) async fn head_from_bucket(
+        &self,
+        stream: &Stream,
+        shard: &Shard,
+    ) -> anyhow::Result<FirstHead> {
+        let tiers = self.tiers()?;
+        let mut machine = tiers.uploaded_shard(stream, shard.id).await?.context(NO_BUCKET)?.machine;
+        let (uploaded_end, now) = (machine.uploaded_end(), tiers.now());
+        let (at, end) = match shard.state {
+            ShardState::Closed { at, end } => (at, end.max(uploaded_end)),
+            _ => (now, uploaded_end),
+        };
+        machine.close(at);
+        machine.mark_rebuilt(now);
+        tracing::warn!(
+            stream = %stream.name, shard = %shard.id,
+            "a shard comes back from its bucket; its records from offset {uploaded_end} on, if it had any, are lost"
+        );
+        Ok(machine.first_head(end))
+    }
+
+    pub(crate) fn uploads_before_deletion(&self, stream: &Stream) -> bool {
+        self.tiers.as_ref().is_some_and(|tiers| tiers.uploads_before_deletion(stream))
+    }
+
+    /// Completes what the bucket has of these shards, if their stream is deleted with `Retain`.
+    pub(crate) async fn upload_before_deletion(
+        &self,
+        stream: &Stream,
+        shards: &[ShardId],
+    ) -> anyhow::Result<()> {
+        if !self.uploads_before_deletion(stream) {
+            return Ok(());
+        }
+        let upload = async {
+            if stream.shards.shards().last().is_some_and(|newest| shards.contains(&newest.id)) {
+                self.tiers()?.store_root_now(stream).await?;
+            }
+            let handles = shards
+                .iter()
+                .filter_map(|shard| self.get(ShardKey { stream: stream.uid, shard: *shard }));
+            join_all(handles.map(flush_before_deletion))
+                .await
+                .into_iter()
+                .collect::<anyhow::Result<()>>()
+        };
+        upload.await.context("a stream with Retain stays DELETING until its records are uploaded, or its tieredStorage gets enabled false")
+    }
+
+    pub(crate) fn keys(&self) -> &MasterKeys {
+        &self.keys
+    }
+
+    /// The shards of a stream that have a directory here.
+    pub(crate) async fn stored_shards(&self, stream: StreamUid) -> io::Result<Vec<ShardId>> {
+        match self.engine.list_directory(stream_directory(&self.directory, stream)).await {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
+            names => Ok(names?.iter().filter_map(|name| name.parse().ok().map(ShardId)).collect()),
         }
     }
 
@@ -155,8 +229,11 @@ impl ShardManager {
     }
 
     fn folders(&self, stream: &Stream) -> anyhow::Result<StreamFolders> {
-        let folders = self.tiers.as_ref().and_then(|tiers| tiers.folders(stream));
-        folders.context("the stream has no bucket; set tieredStorage")
+        self.tiers()?.folders(stream).context(NO_BUCKET)
+    }
+
+    fn tiers(&self) -> anyhow::Result<&Tiers> {
+        self.tiers.as_deref().context(NO_BUCKET)
     }
 
     pub(crate) fn has_bucket(&self, stream: &Stream) -> bool {
@@ -259,7 +336,10 @@ impl ShardManager {
                 "a deleted stream no longer names its bucket, so its objects stay; delete the folder {name}-{uid:016x}"
             );
         }
-        self.remove(stream.uid, &shards).await?;
+        // A fork leaves the empty logs of an unfinished reshard behind.
+        let all =
+            BTreeSet::from_iter(shards.into_iter().chain(self.stored_shards(stream.uid).await?));
+        self.remove(stream.uid, &Vec::from_iter(all)).await?;
         match std::fs::remove_dir(stream_directory(&self.directory, stream.uid)) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
             _ => Ok(()),
@@ -289,6 +369,7 @@ impl ShardManager {
             version: StreamOrigin::version_base(&stream.origins).saturating_add(stream.version),
             placement: None,
             tier: None,
+            is_superseded: false,
         }
     }
 
@@ -304,6 +385,27 @@ impl ShardManager {
                 Arc::new(keyring_of_restored(stream, shard, &options.keyring, &self.keys));
         }
         let tier = self.tiers.as_ref().and_then(|tiers| tiers.options(stream, shard));
-        ShardOptions { placement: stream.placements.get(&shard).cloned(), tier, ..options }
+        let is_closing = stream.shards.get(shard).is_some_and(|it| it.state == ShardState::Closing);
+        let is_superseded = is_closing && stream.origin_of(shard).is_some();
+        ShardOptions {
+            placement: stream.placements.get(&shard).cloned(),
+            tier,
+            is_superseded,
+            ..options
+        }
+    }
+}
+
+/// A log that does not open has nothing to upload. A follower waits for its leader, which needs a majority to commit an upload.
+async fn flush_before_deletion(shard: ShardHandle) -> anyhow::Result<()> {
+    match shard.flush().await {
+        Err(error @ ReadError::Unavailable(Unavailable::Bucket(_))) => Err(error.into()),
+        Err(ReadError::Unavailable(Unavailable::NotLeader)) => {
+            let progress = shard.progress();
+            let is_done =
+                progress.leader.is_none() || progress.commit_end <= progress.machine.uploaded_end();
+            is_done.then_some(()).context("the leader has not uploaded all records yet")
+        }
+        _ => Ok(()),
     }
 }

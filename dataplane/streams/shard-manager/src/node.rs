@@ -1,6 +1,6 @@
 //! The shards of a stream pod: it runs those that the catalog places on it, and creates logs when the operator asks.
 
-use std::collections::HashSet;
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -57,8 +57,8 @@ struct NodeState {
     options: NodeOptions,
     /// Held while shards are opened, so that none is opened twice.
     opening: Mutex<()>,
-    /// The streams whose directory has been searched for logs of removed shards.
-    searched: Mutex<HashSet<StreamUid>>,
+    /// The shards of each stream that can have a log here.
+    known: Mutex<HashMap<StreamUid, BTreeSet<ShardId>>>,
     /// The deleted streams whose logs the operator has had removed. A catalog that lags must not bring their replicas back.
     removed: Mutex<HashSet<StreamUid>>,
     /// The load of the shards here, as reported by gateways.
@@ -71,7 +71,7 @@ impl Node {
         Node(Arc::new(NodeState {
             options,
             opening: Mutex::default(),
-            searched: Mutex::default(),
+            known: Mutex::default(),
             removed: Mutex::default(),
             load_counters: LoadCounters::default(),
         }))
@@ -181,15 +181,22 @@ impl Node {
 
     /// Removes shards that are no longer in the catalog, because all their records have expired.
     async fn remove_expired(&self, stream: &Stream) {
-        let is_first = self.0.searched.lock().await.insert(stream.uid);
-        let ids = (0..stream.shards.next_id()).map(ShardId);
-        let gone = ids.filter(|id| stream.shards.get(*id).is_none());
-        let gone = gone.filter(|shard| {
-            let key = ShardKey { stream: stream.uid, shard: *shard };
-            is_first || self.manager().get(key).is_some()
-        });
-        let gone: Vec<_> = gone.collect();
-        if let Err(error) = self.manager().remove(stream.uid, &gone).await {
+        let remove = async {
+            let before = self.0.known.lock().await.remove(&stream.uid);
+            let mut known = match before {
+                Some(known) => known,
+                None => BTreeSet::from_iter(self.manager().stored_shards(stream.uid).await?),
+            };
+            // A catalog that lags does not know later shards.
+            let is_gone =
+                |id: &ShardId| id.0 < stream.shards.next_id() && stream.shards.get(*id).is_none();
+            let gone = Vec::from_iter(known.extract_if(.., is_gone));
+            self.manager().remove(stream.uid, &gone).await?;
+            known.extend(stream.shards.shards().iter().map(|shard| shard.id));
+            self.0.known.lock().await.insert(stream.uid, known);
+            std::io::Result::Ok(())
+        };
+        if let Err(error) = remove.await {
             tracing::warn!(stream = %stream.name, %error, "removing expired shards from disk failed, retrying");
         }
     }
@@ -209,7 +216,10 @@ impl Node {
     /// Fails while a deleted stream has objects in its bucket. The operator repeats its request.
     async fn delete_objects(&self, shard: ShardRef) -> Result<(), Refusal> {
         let stream = self.stream_of(shard).filter(|stream| self.manager().has_bucket(stream));
-        let Some(stream) = stream else { return Ok(()) };
+        // With `Retain`, the other shards may still be uploading.
+        let Some(stream) = stream.filter(|it| !self.manager().uploads_before_deletion(it)) else {
+            return Ok(());
+        };
         // No shard of this pod may upload any more.
         let shards: Vec<_> = stream.shards.shards().iter().map(|it| it.id).collect();
         let running = shards
@@ -234,7 +244,13 @@ impl Node {
         let mut changes = self.0.options.placements.changes();
         let stream = wait_for(&mut changes, || self.stream_of(shard)).await?;
         if let Some(handle) = self.manager().get(key_of(shard)) {
-            return Ok(handle);
+            return self.rebuild_if_abandoned(&stream, shard, handle).await;
+        }
+        // Only the first log of a shard is empty.
+        if stream.shards.get(shard.shard).is_some_and(|it| it.state != ShardState::Pending)
+            && !stream.placements.contains_key(&shard.shard)
+        {
+            return Err(Refusal::NotHere);
         }
         // A slow bucket must not hold up the shards of other streams.
         let first_head = self.manager().first_head(&stream, shard.shard).await.map_err(failed)?;
@@ -251,6 +267,38 @@ impl Node {
         self.manager().take_over_logs(&stream).await.map_err(|error| failed(error.into()))?;
         let mode = OpenMode::Create(LogId((self.0.options.random)()));
         Ok(self.manager().open_with(&stream, known, mode, first_head).await.1)
+    }
+
+    /// Replaces a failed log by a closed one with the uploaded records, once a user has given it up and it has children.
+    async fn rebuild_if_abandoned(
+        &self,
+        stream: &Stream,
+        shard: ShardRef,
+        handle: ShardHandle,
+    ) -> Result<ShardHandle, Refusal> {
+        let has_failed =
+            |it: &ShardHandle| matches!(it.progress().unavailable, Some(Unavailable::Failed(_)));
+        let is_abandoned = |it: &&Shard| {
+            matches!(it.state, ShardState::Closing | ShardState::Closed { .. })
+                && stream.settings.abandoned_shards.contains(&it.id)
+                && !stream.placements.contains_key(&it.id)
+        };
+        let Some(known) =
+            stream.shards.get(shard.shard).filter(is_abandoned).filter(|_| has_failed(&handle))
+        else {
+            return Ok(handle);
+        };
+        let head = self.manager().head_from_bucket(stream, known).await.map_err(failed)?;
+        let _guard = self.0.opening.lock().await;
+        if let Some(working) = self.manager().get(key_of(shard)).filter(|it| !has_failed(it)) {
+            return Ok(working);
+        }
+        self.manager()
+            .remove(stream.uid, &[known.id])
+            .await
+            .map_err(|error| failed(error.into()))?;
+        let mode = OpenMode::Create(LogId((self.0.options.random)()));
+        Ok(self.manager().open_with(stream, known, mode, head).await.1)
     }
 
     /// The key of a shard, if it runs on this pod.
@@ -330,8 +378,17 @@ impl Host for Node {
             let NodeOptions { placements, manager, clock, .. } = &self.0.options;
             let stream = wait_for(&mut placements.changes(), || self.stream_of(shard)).await?;
             let plan = manager.plan_restore(&stream, clock.now()).await.map_err(failed)?;
+            // Only a user can change the spec.
+            if let Some(key_id) = plan.inherited_key(&stream) {
+                let why = format!(
+                    "spec.restoreFrom: the earlier stream is encrypted; set spec.encryption.keyId to {key_id}"
+                );
+                return Err(Refusal::Failed(why));
+            }
             let desired_boundaries = encode_boundaries(&plan.boundaries);
+            let consumers = plan.earlier.iter().flat_map(|it| &it.consumers);
             let mut status = StreamStatus {
+                consumers: consumers.map(|(name, consumer)| consumer.to_resource(name)).collect(),
                 origins: plan.origins,
                 desired_boundaries,
                 ..StreamStatus::default()
@@ -356,6 +413,12 @@ impl Host for Node {
         let node = self.clone();
         run_to_completion(async move {
             let (stream, shards) = (StreamUid(shard.stream), [shard.shard]);
+            if let Some(deleted) = node.stream_of(shard) {
+                let uploaded = node.manager().upload_before_deletion(&deleted, &shards).await;
+                uploaded
+                    .inspect_err(|error| tracing::warn!(stream = %deleted.name, "{error:#}"))
+                    .map_err(failed)?;
+            }
             let guard = node.0.opening.lock().await;
             node.0.removed.lock().await.insert(stream);
             drop(guard);

@@ -8,7 +8,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use catalog::{ChangeError, Entries, LocalCatalog, Mode, Phase, Stream};
+use catalog::{ChangeError, Entries, LocalCatalog, Phase, Stream};
 use futures_util::future::join_all;
 use model::{Clock, LogState, LogStates, ReshardStep, ShardId, ShardMap, ShardState, StreamUid};
 use shard::{ShardKey, Unavailable};
@@ -19,14 +19,14 @@ use crate::manager::ShardManager;
 use crate::restore::RestoreErrors;
 
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
-const RESTORE_RETRY_PAUSE: Duration = Duration::from_secs(3);
+const BUCKET_RETRY_PAUSE: Duration = Duration::from_secs(3);
 /// The interval between two searches for shards whose records have all expired.
 const EXPIRY_PAUSE: Duration = Duration::from_secs(60);
 
 pub struct Reconciler {
     steps: Steps,
-    /// The steps of restores, which run in the background because they wait for a bucket.
-    restores: HashMap<StreamUid, JoinHandle<()>>,
+    /// The steps that run in the background, because they wait for a bucket.
+    background: HashMap<StreamUid, JoinHandle<()>>,
 }
 
 #[derive(Clone)]
@@ -65,7 +65,7 @@ impl Reconciler {
         restore_errors: RestoreErrors,
     ) -> Reconciler {
         let steps = Steps { catalog, manager: Arc::new(manager), clock, restore_errors };
-        Reconciler { steps, restores: HashMap::new() }
+        Reconciler { steps, background: HashMap::new() }
     }
 
     /// Opens the existing shards, then follows the catalog in the background.
@@ -94,7 +94,9 @@ impl Reconciler {
     async fn reconcile_all(&mut self) -> bool {
         let mut failed = false;
         let catalog = Arc::clone(&self.steps.catalog);
-        for stream in catalog.list(None, usize::MAX) {
+        let streams = catalog.list(None, usize::MAX);
+        self.background.retain(|uid, _| streams.iter().any(|it| it.uid == *uid));
+        for stream in streams {
             let mut stream = Some(stream);
             while let Some(current) = stream.take() {
                 match self.step(&current).await {
@@ -117,18 +119,23 @@ impl Reconciler {
     }
 
     async fn step(&mut self, stream: &Arc<Stream>) -> Result<ReconcileStep, StreamStepError> {
-        if self.restores.get(&stream.uid).is_some_and(|task| !task.is_finished()) {
+        if self.background.get(&stream.uid).is_some_and(|task| !task.is_finished()) {
             return Ok(ReconcileStep::Later);
         }
-        if self.restores.remove(&stream.uid).is_some() {
+        if self.background.remove(&stream.uid).is_some() {
             return Ok(ReconcileStep::Again);
         }
-        let is_restored = stream.awaits_restore() || !stream.shards.being_restored().is_empty();
-        if !is_restored || stream.phase == Phase::Deleting {
-            return self.steps.step(stream).await;
-        }
-        self.restores
-            .insert(stream.uid, tokio::spawn(self.steps.clone().restore(Arc::clone(stream))));
+        let (steps, is_deleted) = (self.steps.clone(), stream.phase == Phase::Deleting);
+        let task = if is_deleted && steps.manager.uploads_before_deletion(stream) {
+            tokio::spawn(steps.upload_and_delete(Arc::clone(stream)))
+        } else if !is_deleted
+            && (stream.awaits_restore() || !stream.shards.being_restored().is_empty())
+        {
+            tokio::spawn(steps.restore(Arc::clone(stream)))
+        } else {
+            return steps.step(stream).await;
+        };
+        self.background.insert(stream.uid, task);
         Ok(ReconcileStep::Later)
     }
 }
@@ -136,7 +143,9 @@ impl Reconciler {
 impl Steps {
     async fn open_existing(&self, stream: &Stream) {
         // The logs of a deleted stream may be gone.
-        let existing = stream.shards.shards().iter().filter(|_| stream.phase != Phase::Deleting);
+        let is_needed =
+            stream.phase != Phase::Deleting || self.manager.uploads_before_deletion(stream);
+        let existing = stream.shards.shards().iter().filter(|_| is_needed);
         let existing = existing.filter(|shard| shard.state != ShardState::Pending);
         let opened = existing.map(|shard| self.manager.open(stream, shard, OpenMode::Existing));
         for (shard, handle) in join_all(opened).await {
@@ -152,12 +161,7 @@ impl Steps {
         let steps = async {
             if stream.awaits_restore() {
                 let plan = self.manager.plan_restore(&stream, self.clock.now()).await?;
-                let mut planned =
-                    Stream { shards: plan.shards, origins: plan.origins, ..(*stream).clone() };
-                if planned.settings.mode == Mode::OnDemand {
-                    planned.desired = plan.boundaries;
-                }
-                stream = self.catalog.replace(planned).await?;
+                stream = self.catalog.replace(plan.apply_to(&stream, self.manager.keys())?).await?;
             }
             self.step(&stream).await?;
             let (from, shards) =
@@ -173,7 +177,20 @@ impl Steps {
             if self.restore_errors.set(&stream, &why) {
                 tracing::warn!(stream = %stream.name, "restoring a stream failed, will retry: {why}");
             }
-            tokio::time::sleep(RESTORE_RETRY_PAUSE).await;
+            tokio::time::sleep(BUCKET_RETRY_PAUSE).await;
+        }
+    }
+
+    async fn upload_and_delete(self, stream: Arc<Stream>) {
+        let steps = async {
+            self.manager.configure(&stream).await;
+            let shards = Vec::from_iter(stream.shards.shards().iter().map(|shard| shard.id));
+            self.manager.upload_before_deletion(&stream, &shards).await?;
+            anyhow::Ok(self.delete(&stream).await?)
+        };
+        if let Err(error) = steps.await {
+            tracing::warn!(stream = %stream.name, "{error:#}");
+            tokio::time::sleep(BUCKET_RETRY_PAUSE).await;
         }
     }
 
@@ -191,7 +208,12 @@ impl Steps {
         self.manager.configure(stream).await;
         let mut changed = stream.clone();
         if stream.shards.is_changing() {
-            changed.shards = self.carry_out(stream).await?;
+            let Some(shards) = self.carry_out(stream).await? else {
+                // The other shards go on meanwhile, and a restore needs to know them.
+                self.manager.store_root(stream);
+                return Ok(ReconcileStep::Later);
+            };
+            changed.shards = shards;
         } else {
             let wave = model::plan(&stream.shards, &stream.desired);
             let now = self.clock.now();
@@ -204,9 +226,17 @@ impl Steps {
         Ok(ReconcileStep::Again)
     }
 
-    /// Carries out the current reshard or creation, and returns the resulting shard map.
-    async fn carry_out(&self, stream: &Stream) -> Result<ShardMap, StreamStepError> {
-        let mut logs = LogStates::new();
+    /// Carries out the current reshard or creation as far as possible, and returns the resulting shard map. `None` if only
+    /// shards are left whose logs have failed, which report that themselves.
+    async fn carry_out(&self, stream: &Stream) -> Result<Option<ShardMap>, StreamStepError> {
+        let has_failed = |shard: &ShardId| {
+            let handle = self.manager.get(ShardKey { stream: stream.uid, shard: *shard });
+            handle
+                .is_some_and(|it| matches!(it.progress().unavailable, Some(Unavailable::Failed(_))))
+        };
+        let failed = stream.shards.in_state(ShardState::Closing).into_iter().filter(has_failed);
+        let mut logs = LogStates::from_iter(failed.map(|shard| (shard, LogState::Failed)));
+        let mut failure = None;
         loop {
             match stream.shards.next_step(&logs) {
                 ReshardStep::OpenChildren(children) => {
@@ -214,12 +244,17 @@ impl Steps {
                     logs.extend(children.into_iter().map(|child| (child, LogState::Open)));
                 }
                 ReshardStep::CloseParents(parents) => {
+                    failure.take().map_or(Ok(()), Err)?;
                     let closed = parents.into_iter().map(|parent| self.close(stream.uid, parent));
                     for closed in join_all(closed).await {
-                        logs.extend([closed?]);
+                        match closed {
+                            Ok(state) => logs.extend([state]),
+                            Err(error) => failure = Some(error),
+                        }
                     }
                 }
-                ReshardStep::Finish(shards) => return Ok(shards),
+                ReshardStep::Finish(shards) => return Ok(Some(shards)),
+                ReshardStep::Blocked(_) => return Ok(None),
             }
         }
     }

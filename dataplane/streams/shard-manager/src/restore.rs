@@ -9,22 +9,20 @@
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
 
 use anyhow::{Context, anyhow, bail, ensure};
-use bytes::Bytes;
-use catalog::{DataKey, Stored, Stream};
+use catalog::{DataKey, Mode, Phase, Stored, Stream};
 use encryption::MasterKeys;
-use model::{Boundaries, ShardId, ShardMap, StreamUid, UnixMillis};
-use resources::{StreamDataKey, StreamOrigin};
-use shard::StateMachine;
-use shard_log::FirstHead;
-use tier::Folder;
+use futures_util::{StreamExt, TryStreamExt, stream};
+use model::{Boundaries, Offset, Shard, ShardId, ShardMap, ShardState, StreamUid, UnixMillis};
+use resource_rules::names::ABANDON_SHARDS;
+use resources::StreamOrigin;
 
 use crate::keyring::has_newest_key;
-use crate::tiers::{StreamFolders, shard_folder};
-
-/// The most folders that an error names.
-const NAMED_MAX: usize = 10;
+use crate::restore_source::{NAMED_MAX, READS_MAX, find};
+use crate::tiers::StreamFolders;
+use crate::uploaded_shard::UploadedShard;
 
 /// The state with which a restored stream begins.
 pub(crate) struct RestorePlan {
@@ -32,6 +30,36 @@ pub(crate) struct RestorePlan {
     pub(crate) origins: Vec<StreamOrigin>,
     /// Those of the earlier stream's open shards.
     pub(crate) boundaries: Boundaries,
+    /// The earlier stream, as far as its root describes it. `None` for a lease table.
+    pub(crate) earlier: Option<Stream>,
+}
+
+impl RestorePlan {
+    /// The master key that the earlier stream used last, unless the new stream has its own.
+    pub(crate) fn inherited_key(&self, new: &Stream) -> Option<&str> {
+        let earlier = self.earlier.as_ref().filter(|_| new.settings.encryption.is_none())?;
+        // The first roots do not tell whether their data keys were still in use.
+        let newest = earlier.data_keys.last().filter(|_| !is_complete(earlier));
+        earlier.master_key().or(newest.map(|key| &*key.key_id))
+    }
+
+    /// Gives a stream of a single process the planned shards, and all of the earlier stream that its manifest does not set.
+    pub(crate) fn apply_to(self, new: &Stream, keys: &MasterKeys) -> anyhow::Result<Stream> {
+        let mut stream = new.clone();
+        if let Some(key_id) = self.inherited_key(new) {
+            streams_api::set_master_key(&mut stream, keys, key_id, None)?;
+        }
+        if stream.settings.mode == Mode::OnDemand {
+            stream.desired = self.boundaries;
+        }
+        if let Some(Stream { created, mut tags, policy, mut consumers, .. }) = self.earlier {
+            tags.append(&mut stream.tags);
+            consumers.append(&mut stream.consumers);
+            stream =
+                Stream { created, tags, policy: stream.policy.or(policy), consumers, ..stream };
+        }
+        Ok(Stream { shards: self.shards, origins: self.origins, ..stream })
+    }
 }
 
 /// Why restores fail in a single process. Clones share the errors.
@@ -58,25 +86,30 @@ impl RestoreErrors {
     }
 }
 
-/// The root of a stream: its entry in the format of a catalog file, without what a manifest or the API sets again.
-/// `items_key` is the data key of the items that follow in the root of a lease table.
-pub(crate) fn describe(stream: &Stream, items_key: Option<u32>) -> Vec<u8> {
-    let Stream { name, uid, created, desired, .. } = stream.clone();
-    let mut bare = Stream::new(name, uid, created, desired, catalog::Settings::default());
-    bare.settings.retention_hours = stream.settings.retention_hours;
-    bare.settings.table.clone_from(&stream.settings.table);
-    bare.settings.encryption = items_key;
-    bare.shards = stream.shards.clone();
-    bare.data_keys.clone_from(&stream.data_keys);
-    bare.origins.clone_from(&stream.origins);
-    bare.encode()
+/// The root of a stream: its entry in the format of a catalog file, without the settings that a manifest has. `data_key`
+/// encrypts new records, or the items that follow in the root of a lease table.
+pub(crate) fn describe(stream: &Stream, data_key: Option<u32>) -> Vec<u8> {
+    let settings = catalog::Settings {
+        retention_hours: stream.settings.retention_hours,
+        table: stream.settings.table.clone(),
+        encryption: data_key,
+        ..catalog::Settings::default()
+    };
+    Stream { version: 0, phase: Phase::Active, settings, ..stream.clone() }.encode()
 }
 
+/// False for the roots of the first version with buckets. They lack encryption, tags, policy and consumers, and an empty shard
+/// had no root.
+fn is_complete(root: &Stream) -> bool {
+    root.phase == Phase::Active
+}
+
+/// Records from before `horizon` have expired.
 pub(crate) async fn plan(
     stream: &Stream,
     folders: &StreamFolders,
     keys: &MasterKeys,
-    now: UnixMillis,
+    (now, horizon): (UnixMillis, UnixMillis),
 ) -> anyhow::Result<RestorePlan> {
     let (folder, earlier) = find(stream, folders).await?;
     let (kept, hours) = (earlier.settings.retention_hours, stream.settings.retention_hours);
@@ -84,21 +117,71 @@ pub(crate) async fn plan(
         kept <= hours,
         "{folder} kept its records for {kept} hours; set at least this retentionPeriodHours, which you can lower later"
     );
-    let origin = StreamOrigin {
-        folder,
-        next_shard: earlier.shards.next_id(),
-        data_keys: earlier.data_keys.iter().map(StreamDataKey::from).collect(),
-        version_on_volumes: None,
-    };
+    let origin = earlier.to_origin(folder.clone());
     ensure!(
         has_newest_key(&stream.name, &origin, keys),
         other_master_key(earlier.data_keys.last())
     );
     let oldest = earlier.shards.shards().first().map_or(0, |shard| shard.id.0);
-    let origins = earlier.origins.into_iter().filter(|it| oldest < it.next_shard).chain([origin]);
-    let origins = origins.map(|it| StreamOrigin { version_on_volumes: None, ..it });
-    let (shards, boundaries) = earlier.shards.restored(now).context("the root has no shards")?;
-    Ok(RestorePlan { shards, origins: origins.collect(), boundaries })
+    let origins =
+        earlier.origins.iter().filter(|it| oldest < it.next_shard).cloned().chain([origin]);
+    let origins = Vec::from_iter(origins.map(|it| StreamOrigin { version_on_volumes: None, ..it }));
+
+    // The earlier stream has deleted objects by its own retention.
+    let horizon = horizon.saturating_add(Duration::from_hours((hours - kept).into()));
+    let counts = |shard: &&Shard| match shard.state {
+        ShardState::Pending => false,
+        ShardState::Closed { at, .. } => horizon <= at,
+        ShardState::Open | ShardState::Closing => true,
+    };
+    let is_complete = is_complete(&earlier);
+    let checks = earlier.shards.shards().iter().filter(counts).map(|shard| {
+        let (shard, folders) = (shard.clone(), folders.of_shard(&origins, shard.id));
+        async move {
+            let uploaded = UploadedShard::read(&folders, horizon).await?;
+            anyhow::Ok(what_is_missing(&shard, &uploaded, is_complete).map(|what| (shard.id, what)))
+        }
+    });
+    let checked: Vec<_> =
+        stream::iter(Vec::from_iter(checks)).buffered(READS_MAX).try_collect().await?;
+    refuse_losses(stream, &folder, Vec::from_iter(checked.into_iter().flatten()))?;
+
+    let (shards, boundaries) =
+        earlier.shards.clone().restored(now).context("the root has no shards")?;
+    Ok(RestorePlan { shards, origins, boundaries, earlier: Some(earlier) })
+}
+
+fn what_is_missing(shard: &Shard, uploaded: &UploadedShard, needs_root: bool) -> Option<String> {
+    let uploaded_end = uploaded.machine.uploaded_end();
+    if !uploaded.has_root && (needs_root || Offset::FIRST < uploaded_end) {
+        return Some("its root is missing or damaged".to_owned());
+    }
+    let mut missing = uploaded.missing.clone();
+    if let ShardState::Closed { end, .. } = shard.state {
+        missing.push(uploaded_end..end);
+    }
+    let first = missing.iter().find(|it| !it.is_empty())?;
+    Some(format!("the objects with the offsets {} to {} are missing", first.start, first.end.0 - 1))
+}
+
+fn refuse_losses(
+    stream: &Stream,
+    folder: &str,
+    losses: Vec<(ShardId, String)>,
+) -> anyhow::Result<()> {
+    let lines = losses.iter().take(NAMED_MAX).map(|(shard, what)| format!("{shard}: {what}"));
+    let lines = Vec::from_iter(lines).join("; ");
+    if losses.iter().any(|(shard, _)| !stream.settings.abandoned_shards.contains(shard)) {
+        let numbers = Vec::from_iter(losses.iter().map(|(shard, _)| shard.0.to_string())).join(",");
+        bail!(
+            "{folder} is incomplete: {lines}. Restore these objects, or go on with what is there by the annotation \
+             {ABANDON_SHARDS}: \"{numbers}\""
+        );
+    }
+    if !losses.is_empty() {
+        tracing::warn!(stream = %stream.name, "restoring an incomplete {folder}, as {ABANDON_SHARDS} allows: {lines}");
+    }
+    Ok(())
 }
 
 pub(crate) fn other_master_key(key: Option<&DataKey>) -> anyhow::Error {
@@ -107,64 +190,4 @@ pub(crate) fn other_master_key(key: Option<&DataKey>) -> anyhow::Error {
          earlier namespace",
         key.map_or("", |key| &key.key_id)
     )
-}
-
-/// Finds the folder and the stream that `restore_from` names.
-pub(crate) async fn find(
-    new: &Stream,
-    folders: &StreamFolders,
-) -> anyhow::Result<(String, Stream)> {
-    let wanted = new.settings.restore_from.as_deref().context("it is not set")?;
-    let kind = if new.settings.table.is_some() { "table" } else { "stream" };
-    if let Some((stream, _)) = read_root(&folders.of(wanted)).await? {
-        return Ok((wanted.to_owned(), stream));
-    }
-    let (names, mut found) = (folders.names().await?, Vec::new());
-    for name in names.iter().filter(|it| StreamOrigin::stream_of(it) == Some(wanted)) {
-        found.extend(read_root(&folders.of(name)).await?.map(|(stream, _)| (name.clone(), stream)));
-    }
-    found.sort_by_key(|(_, stream)| std::cmp::Reverse(stream.created));
-    if 1 < found.len() {
-        let names = Vec::from_iter(found.iter().take(NAMED_MAX).map(|(name, _)| &**name));
-        bail!(
-            "several {kind}s had the name {wanted}; name a folder, the newest first: {}",
-            names.join(", ")
-        );
-    }
-    found.pop().with_context(|| {
-        let others = if names.is_empty() {
-            "none".to_owned()
-        } else {
-            names[..names.len().min(NAMED_MAX)].join(", ")
-        };
-        format!(
-            "no folder {} has the root of a {kind}; the first folders beside it: {others}",
-            folders.of(&format!("{wanted}-ID"))
-        )
-    })
-}
-
-/// Returns the stream that a root describes, and what follows after a zero byte.
-pub(crate) async fn read_root(folder: &Folder) -> anyhow::Result<Option<(Stream, Bytes)>> {
-    let Some(root) = folder.read_root().await? else { return Ok(None) };
-    let end = root.iter().position(|byte| *byte == 0).unwrap_or(root.len());
-    let stream =
-        Stream::decode(&root[..end]).map_err(|why| anyhow!("the root of {folder}: {why}"))?;
-    Ok(Some((stream, root.slice(root.len().min(end + 1)..))))
-}
-
-/// The first content of the log of a restored shard. A shard without a root had uploaded nothing.
-pub(crate) async fn first_head(
-    stream: &Stream,
-    shard: ShardId,
-    folders: &StreamFolders,
-) -> anyhow::Result<FirstHead> {
-    // After several restores, the newest stream that ran the shard has the newest checkpoints.
-    for origin in stream.origins.iter().rev().filter(|it| shard.0 < it.next_shard) {
-        let folder = shard_folder(&folders.of(&origin.folder), shard);
-        if let Some(root) = folder.read_root().await? {
-            return StateMachine::restored(&root).with_context(|| format!("the root of {folder}"));
-        }
-    }
-    Ok(FirstHead::default())
 }

@@ -19,6 +19,7 @@ use tier::{Folder, RootWriter};
 
 use crate::keyring::keyring;
 use crate::restore::{self, RestorePlan};
+use crate::restore_source;
 use crate::tiers::{RETRY_PAUSE_MAX, RETRY_PAUSE_MIN, StreamFolders, Task, Tiers};
 
 const ENCRYPTION_CONTEXT: &[u8] = b"lease table";
@@ -168,7 +169,7 @@ pub(crate) async fn plan(
     keys: &MasterKeys,
     now: UnixMillis,
 ) -> anyhow::Result<RestorePlan> {
-    let (folder, _) = restore::find(stream, folders).await?;
+    let (folder, _) = restore_source::find(stream, folders).await?;
     let (earlier, _) = read(&folders.of(&folder), keys).await?;
     let schemas = earlier.settings.table.as_ref().zip(stream.settings.table.as_ref());
     let (had, has) = schemas.with_context(|| format!("{folder} has no lease table"))?;
@@ -181,15 +182,25 @@ pub(crate) async fn plan(
         earlier.settings.encryption.is_none() || stream.settings.encryption.is_some(),
         "{folder} is encrypted; set encryption for this table too"
     );
-    let origin =
-        StreamOrigin { folder, next_shard: 0, data_keys: Vec::new(), version_on_volumes: None };
+    let origin = StreamOrigin {
+        folder,
+        next_shard: 0,
+        data_keys: Vec::new(),
+        version_on_volumes: None,
+        created_ms: None,
+    };
     let boundaries = stream.desired.clone();
-    Ok(RestorePlan { shards: ShardMap::new(&boundaries, now), origins: vec![origin], boundaries })
+    Ok(RestorePlan {
+        shards: ShardMap::new(&boundaries, now),
+        origins: vec![origin],
+        boundaries,
+        earlier: None,
+    })
 }
 
 /// Returns the stream of a table, and its decrypted items.
 async fn read(folder: &Folder, keys: &MasterKeys) -> anyhow::Result<(Stream, Vec<u8>)> {
-    let root = restore::read_root(folder).await?;
+    let root = restore_source::read_root(folder).await?;
     let (stream, items) = root.with_context(|| format!("{folder} has no root any more"))?;
     let Some(number) = stream.settings.encryption else { return Ok((stream, items.into())) };
     let opened = Opener::default().open(&keyring(&stream, keys), ENCRYPTION_CONTEXT, &items);

@@ -1,4 +1,4 @@
-//! The buckets of the streams in this process: their roots, and the deletion of objects that no shard uses any more.
+//! The buckets of the streams in this process: their folders, their roots, and the work on them in the background.
 //!
 //! ```text
 //!  PREFIXNAME-UID/root/                 the root of a stream
@@ -10,14 +10,19 @@ use std::collections::{BTreeSet, HashMap};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
-use catalog::{Phase, Stream};
-use model::{ShardId, StreamUid};
+use catalog::{DataKey, Phase, Stream};
+use model::{Clock, ShardId, StreamUid, UnixMillis};
 use resource_rules::delivery::Bucket;
 use resource_rules::tiered_storage::{StreamFields, TierSettings};
+use resources::StreamOrigin;
 use resources::tiered_storage::TieredStorage;
 use shard::{Retention, TierOptions};
-use tier::{Folder, RootWriter, SharedBucket, TierError, Tiering};
+use tier::{Folder, RootVersion, RootWriter, SharedBucket, TierError, Tiering};
 use tokio::task::JoinHandle;
+
+use crate::former_shards::FormerShards;
+use crate::restore::describe;
+use crate::uploaded_shard::UploadedShard;
 
 pub(crate) const RETRY_PAUSE_MIN: Duration = Duration::from_secs(1);
 pub(crate) const RETRY_PAUSE_MAX: Duration = Duration::from_secs(30);
@@ -29,6 +34,7 @@ pub struct Tiers {
     tiering: Arc<Tiering>,
     default: Option<TieredStorage>,
     open: OpenBucket,
+    clock: Arc<dyn Clock>,
     buckets: Mutex<Vec<(Bucket, Weak<SharedBucket>)>>,
     deletions: Mutex<HashMap<StreamUid, Task<FormerShards>>>,
     roots: Mutex<HashMap<StreamUid, Task<Root>>>,
@@ -49,15 +55,6 @@ pub(crate) struct Task<T> {
     pub(crate) task: JoinHandle<()>,
 }
 
-#[derive(Clone, PartialEq, Eq)]
-struct FormerShards {
-    /// The folder of the stream.
-    folder: Folder,
-    /// All other shards below `next_id` are gone. A catalog that lags does not know later ones.
-    kept: BTreeSet<ShardId>,
-    next_id: u32,
-}
-
 impl<T> Drop for Task<T> {
     fn drop(&mut self) {
         self.task.abort();
@@ -67,11 +64,17 @@ impl<T> Drop for Task<T> {
 impl Tiers {
     /// `default` is for the streams that name no bucket.
     #[must_use]
-    pub fn new(tiering: Arc<Tiering>, default: Option<TieredStorage>, open: OpenBucket) -> Tiers {
+    pub fn new(
+        tiering: Arc<Tiering>,
+        default: Option<TieredStorage>,
+        open: OpenBucket,
+        clock: Arc<dyn Clock>,
+    ) -> Tiers {
         Tiers {
             tiering,
             default,
             open,
+            clock,
             buckets: Mutex::default(),
             deletions: Mutex::default(),
             roots: Mutex::default(),
@@ -106,32 +109,80 @@ impl Tiers {
             self.resolve(stream).filter(|_| stream.settings.table.is_none())?;
         let (local, own) =
             (Retention { age: local_age, bytes_max: local_bytes }, shard_folder(&folder, shard));
-        let (folder, restored_root) = match stream.origin_of(shard) {
-            Some(origin) => {
-                (shard_folder(&self.folders(stream)?.of(&origin.folder), shard), Some(own))
-            }
+        let (folder, restored) = match stream.origin_of(shard) {
+            Some(origin) => (
+                shard_folder(&self.folders(stream)?.of(&origin.folder), shard),
+                Some((stream.uid, own)),
+            ),
             None => (own, None),
         };
-        Some(TierOptions { folder, restored_root, upload_interval, local })
+        Some(TierOptions { folder, restored, upload_interval, local })
+    }
+
+    /// Returns what the bucket has of a shard, or `None` if the stream has no bucket for its records.
+    ///
+    /// # Errors
+    /// The bucket has failed, or a later version of Leat has written the root.
+    pub async fn uploaded_shard(
+        &self,
+        stream: &Stream,
+        shard: ShardId,
+    ) -> anyhow::Result<Option<UploadedShard>> {
+        let (Some(options), Some(folders)) = (self.options(stream, shard), self.folders(stream))
+        else {
+            return Ok(None);
+        };
+        let mut all = vec![options.restored.map_or(options.folder, |(_, own)| own)];
+        all.extend(folders.of_shard(&stream.origins, shard));
+        UploadedShard::read(&all, self.horizon(stream)).await.map(Some)
+    }
+
+    /// The time before which the records of a stream have expired.
+    pub(crate) fn horizon(&self, stream: &Stream) -> UnixMillis {
+        self.clock.retention_time().saturating_sub(retention(stream))
+    }
+
+    pub(crate) fn now(&self) -> UnixMillis {
+        self.clock.now()
+    }
+
+    /// True if a deletion of the stream leaves its objects, and has to upload the newest records first.
+    pub(crate) fn uploads_before_deletion(&self, stream: &Stream) -> bool {
+        let is_retained = self.resolve(stream).is_some_and(|(it, _)| it.retains_objects);
+        is_retained && self.root(stream).is_some()
+    }
+
+    /// `None` if the stream stores no root of this kind.
+    fn root(&self, stream: &Stream) -> Option<Root> {
+        let (settings, folder) =
+            self.resolve(stream).filter(|_| stream.settings.table.is_none())?;
+        let has_records = stream.shards.boundaries().is_some();
+        let data_key = stream.settings.encryption.and_then(|number| match number {
+            DataKey::NOT_CREATED => Some(stream.data_keys.last()?.number),
+            number => Some(number),
+        });
+        (settings.upload_interval.is_some() && has_records)
+            .then(|| (folder, describe(stream, data_key)))
     }
 
     /// Stores the root of a stream in the background, unless it has not changed.
-    pub(crate) fn store_root(&self, stream: &Stream, content: impl FnOnce() -> Vec<u8>) {
-        let uploads = |(settings, _): &(TierSettings, _)| settings.upload_interval.is_some();
-        let Some((_, folder)) = self.resolve(stream).filter(uploads) else { return };
+    pub(crate) fn store_root(&self, stream: &Stream) {
+        let Some(goal) = self.root(stream) else { return };
         let mut roots = self.roots.lock().unwrap_or_else(PoisonError::into_inner);
-        let goal = (folder, content());
         if roots.get(&stream.uid).is_some_and(|it| it.goal == goal) {
             return;
         }
-        let version = (stream.shards.next_id().into(), stream.version);
-        let (folder, content) = goal.clone();
-        let write = move || {
-            let (mut writer, content) = (RootWriter::new(&folder), content.clone());
-            async move { writer.write(version, content.into()).await }
-        };
+        let (root, version) = (goal.clone(), root_version(stream));
+        let write = move || write_root(root.clone(), version);
         let task = tokio::spawn(retry("storing the root of a stream failed, will retry", write));
         roots.insert(stream.uid, Task { goal, task });
+    }
+
+    pub(crate) async fn store_root_now(&self, stream: &Stream) -> anyhow::Result<()> {
+        match self.root(stream) {
+            Some(root) => write_root(root, root_version(stream)).await,
+            None => Ok(()),
+        }
     }
 
     /// Deletes the objects of expired shards in the background, or all objects of a deleted stream. Returns true once there
@@ -151,11 +202,17 @@ impl Tiers {
             deletions.remove(&stream.uid);
             return true;
         };
-        let former = FormerShards { folder, kept, next_id };
+        let in_bucket = stream.origins.iter().filter(|origin| 0 < origin.next_shard);
+        let origins =
+            self.folders(stream).map(|all| in_bucket.map(|it| all.of(&it.folder)).collect());
+        let (origins, retention) =
+            (origins.unwrap_or_default(), (!is_deleted).then(|| retention(stream)));
+        let former = FormerShards { stream: stream.uid, folder, origins, kept, next_id, retention };
         if let Some(running) = deletions.get(&stream.uid).filter(|it| it.goal == former) {
             return running.task.is_finished();
         }
-        let task = tokio::spawn(former.clone().delete_with_retries(is_deleted));
+        let (deleted, clock) = (former.clone(), Arc::clone(&self.clock));
+        let task = tokio::spawn(async move { deleted.delete_with_retries(&*clock).await });
         deletions.insert(stream.uid, Task { goal: former, task });
         false
     }
@@ -184,6 +241,12 @@ impl StreamFolders {
         Folder::new(Arc::clone(&self.bucket), &format!("{}{name}", self.prefix))
     }
 
+    /// The folders of a shard in the earlier streams that have run it, the newest first.
+    pub(crate) fn of_shard(&self, origins: &[StreamOrigin], shard: ShardId) -> Vec<Folder> {
+        let origins = origins.iter().rev().filter(|it| shard.0 < it.next_shard);
+        origins.map(|it| shard_folder(&self.of(&it.folder), shard)).collect()
+    }
+
     pub(crate) async fn names(&self) -> Result<Vec<String>, TierError> {
         let (path, start) = self.prefix.rsplit_once('/').unwrap_or(("", &self.prefix));
         let all = Folder::new(Arc::clone(&self.bucket), path).subfolders().await?;
@@ -192,39 +255,33 @@ impl StreamFolders {
 }
 
 /// Repeats a step until it succeeds.
-async fn retry<F: Future<Output = Result<(), TierError>>>(failure: &str, step: impl Fn() -> F) {
+pub(crate) async fn retry<T, F: Future<Output = anyhow::Result<T>>>(
+    failure: &str,
+    step: impl Fn() -> F,
+) -> T {
     let mut pause = RETRY_PAUSE_MIN;
-    while let Err(error) = step().await {
-        tracing::warn!("{failure}: {error}");
+    loop {
+        match step().await {
+            Ok(result) => return result,
+            Err(error) => tracing::warn!("{failure}: {error:#}"),
+        }
         tokio::time::sleep(pause).await;
         pause = (pause * 2).min(RETRY_PAUSE_MAX);
     }
 }
 
-pub(crate) fn shard_folder(stream: &Folder, shard: ShardId) -> Folder {
-    stream.subfolder(&format!("{:08}", shard.0))
+fn retention(stream: &Stream) -> Duration {
+    Duration::from_hours(stream.settings.retention_hours.into())
 }
 
-impl FormerShards {
-    async fn delete_with_retries(self, is_stream_deleted: bool) {
-        let failure = match is_stream_deleted {
-            true => {
-                "a stream stays DELETING until its objects are deleted, or it gets tieredStorage.deletionPolicy Retain"
-            }
-            false => "deleting the objects of expired shards failed, will retry",
-        };
-        retry(failure, || self.delete(is_stream_deleted)).await;
-    }
+fn root_version(stream: &Stream) -> RootVersion {
+    (stream.shards.next_id().into(), stream.version)
+}
 
-    async fn delete(&self, is_stream_deleted: bool) -> Result<(), TierError> {
-        if is_stream_deleted {
-            self.folder.delete_roots().await?;
-        }
-        let names = self.folder.subfolders().await?;
-        let shards = names.iter().filter_map(|name| name.parse().ok().map(ShardId));
-        for shard in shards.filter(|it| it.0 < self.next_id && !self.kept.contains(it)) {
-            shard_folder(&self.folder, shard).delete_all().await?;
-        }
-        Ok(())
-    }
+async fn write_root((folder, content): Root, version: RootVersion) -> anyhow::Result<()> {
+    Ok(RootWriter::new(&folder).write(version, content.into()).await?)
+}
+
+pub(crate) fn shard_folder(stream: &Folder, shard: ShardId) -> Folder {
+    stream.subfolder(&format!("{:08}", shard.0))
 }

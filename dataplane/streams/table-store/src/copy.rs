@@ -92,14 +92,17 @@ impl TableCopy {
             return Err(TableError::Gap(Offset(self.next)));
         }
         let mut outcome = None;
-        let failure = log.read(self.next..end, |_, record| {
+        let failure = log.read(self.next..end, |offset, record| {
+            self.next = offset;
             let rejected = self.apply(&record);
             if matches!(record, TableRecord::Changes { id, .. } if Some(id) == own) {
                 outcome.get_or_insert(rejected);
             }
             self.check_memory().map_or_else(Break, Continue)
         });
-        failure.await?.map_or(Ok(outcome), Err)
+        failure.await?.map_or(Ok(()), Err)?;
+        self.next = end;
+        Ok(outcome)
     }
 
     /// Applies the record at `next`, and returns the rejected keys.

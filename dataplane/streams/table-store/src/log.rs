@@ -60,7 +60,7 @@ impl TableLog {
         }
     }
 
-    /// Visits committed records with their offsets, until `visit` breaks.
+    /// Visits committed records with their offsets, until `visit` breaks. Skips the records that a repair has given up.
     pub(crate) async fn read<T>(
         &self,
         mut offsets: Range<u64>,
@@ -84,7 +84,9 @@ impl TableLog {
                 }
             }
             let reply = reply.map_err(TableError::unavailable)?;
-            if reply.records().next().is_none_or(|(first, _)| first.offset != from) {
+            if from < reply.from() && self.start().await? <= from.0 {
+                offsets.start = reply.from().0;
+            } else if reply.records().next().is_none_or(|(first, _)| first.offset != from) {
                 return Err(TableError::Gap(from));
             }
             for ((record, _), offset) in reply.records().zip(&mut offsets) {

@@ -55,6 +55,7 @@ impl TableShard {
             version: 0,
             placement: None,
             tier: None,
+            is_superseded: false,
         };
         let directory = tempfile::tempdir().unwrap();
         let shard = engine

@@ -87,7 +87,8 @@ impl WarmBucket {
         let client = self.client().await?;
         let url = || client.url(&self.folder);
         loop {
-            let names = within(REQUEST_MAX, url(), client.list(&self.folder, KEYS_MAX)).await?;
+            let names = within(REQUEST_MAX, url(), client.list(&self.folder, "", KEYS_MAX)).await?;
+            let names = Vec::from_iter(names.into_iter().map(|it| it.name));
             let expired = names.iter().filter(|name| arrival(name).is_some_and(|it| it < time));
             let keys = Vec::from_iter(expired.map(|name| format!("{}{name}", self.folder)));
             if keys.is_empty() {

@@ -57,7 +57,7 @@ impl Fixture {
     }
 
     /// All records with their shards, sequence numbers and times, as sorted lines of JSON.
-    pub(super) fn records(&self, stream: &str) -> Vec<String> {
+    pub(crate) fn records(&self, stream: &str) -> Vec<String> {
         let arguments =
             ["tail", stream, "--no-follow", "--json", "--endpoint", &installed().endpoint];
         let output = self.run_client(e2e::program().as_ref(), &arguments);

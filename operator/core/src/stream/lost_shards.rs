@@ -1,26 +1,22 @@
 //! Shards whose logs are lost, as with their volume.
 //!
 //! Only a user can tell a lost volume from one that will return, so nothing happens until an annotation names the shards.
-//! Abandoned shards are replaced by new ones if they are open, and then removed like expired ones. Shards with a remaining
-//! replica can be recovered instead (`recovery.rs`).
+//! Abandoned shards are replaced by new ones if they are open, and then removed like expired ones. With a bucket, they stay
+//! instead, with the uploaded records. Shards with a remaining replica can be recovered instead (`recovery.rs`).
 
 use std::collections::BTreeSet;
 
 use model::ShardId;
+use resource_rules::identity::annotated_shards;
+use resource_rules::tiered_storage::TierSettings;
 use resource_rules::{Topology, names};
 use resources::Stream;
 
 use super::{Observed, ShardFailure};
+use crate::manifests::Settings;
 
 /// The most shards that the command in a message names.
 const NAMED_MAX: usize = 200;
-
-/// The shards in an annotation that can be replaced.
-pub(super) fn annotated(stream: &Stream, annotation: &str) -> Option<Vec<ShardId>> {
-    let numbers = stream.metadata.annotations.as_ref()?.get(annotation)?;
-    let numbers = numbers.split(',').filter(|_| !stream.has_fixed_shards());
-    Some(numbers.filter_map(|number| number.trim().parse().ok().map(ShardId)).collect())
-}
 
 /// True when the shard's log has failed. A replica on a pod that is not ready may still have the records.
 pub(super) fn is_lost(shard: ShardId, topology: &Topology, observed: &Observed) -> bool {
@@ -39,21 +35,34 @@ pub(super) fn annotated_and_lost(
     topology: &Topology,
     observed: &Observed,
 ) -> BTreeSet<ShardId> {
-    let named = annotated(stream, annotation).into_iter().flatten();
+    let named = annotated_shards(stream, annotation).into_iter().flatten();
     named
         .filter(|id| topology.shards.get(*id).is_some() && is_lost(*id, topology, observed))
         .collect()
 }
 
-/// The shards that are given up: those in the annotation, and those whose replacement has begun without a survivor.
+/// The shards whose logs are given up.
+#[derive(Default)]
+pub(super) struct Abandoned {
+    /// They leave the stream.
+    pub(super) removed: BTreeSet<ShardId>,
+    /// Their pods create them again from the bucket, closed.
+    pub(super) in_bucket: BTreeSet<ShardId>,
+}
+
+/// The shards in the annotation, and those whose replacement has begun without a survivor.
 pub(super) fn abandoned(
     stream: &Stream,
     topology: &Topology,
     observed: &Observed,
-) -> BTreeSet<ShardId> {
-    let mut shards = annotated_and_lost(stream, names::ABANDON_SHARDS, topology, observed);
-    shards.extend(topology.shards.being_replaced().filter(|id| !has_survivor(*id, topology)));
-    shards
+    settings: &Settings,
+) -> Abandoned {
+    let has_bucket = TierSettings::of(stream, settings.tiered_storage.as_ref()).is_some();
+    let is_in_bucket = |id: &ShardId| has_bucket && !topology.placements.contains_key(id);
+    let named = annotated_and_lost(stream, names::ABANDON_SHARDS, topology, observed);
+    let (in_bucket, mut removed): (_, BTreeSet<_>) = named.into_iter().partition(is_in_bucket);
+    removed.extend(topology.shards.being_replaced().filter(|id| !has_survivor(*id, topology)));
+    Abandoned { removed, in_bucket }
 }
 
 /// An annotation whose shards are all gone or work. It is removed, so that it cannot apply to a later failure.
@@ -67,7 +76,7 @@ pub(super) fn finished_annotation(
         !topology.pods.contains_key(id) || is_checked && observed.failure(*id).is_none()
     };
     [names::ABANDON_SHARDS, names::RECOVER_SHARDS].into_iter().find(|annotation| {
-        annotated(stream, annotation).is_some_and(|named| named.iter().all(is_done))
+        annotated_shards(stream, annotation).is_some_and(|named| named.iter().all(is_done))
     })
 }
 
@@ -93,7 +102,7 @@ pub(super) fn advice(stream: &Stream, topology: &Topology, shards: &[ShardId]) -
     if stream.has_fixed_shards() {
         format!("{give_up}: kubectl delete {}", kubectl_arguments(stream))
     } else if shards.iter().all(|shard| topology.wanted_pods(*shard).len() == 1) {
-        format!("{give_up}: {}", annotate(names::ABANDON_SHARDS))
+        format!("{give_up}, except those in a bucket: {}", annotate(names::ABANDON_SHARDS))
     } else {
         format!(
             "Restore the volumes. If they are permanently lost, accept the loss of the records that no remaining replica has: {}",

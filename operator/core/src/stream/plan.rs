@@ -12,6 +12,7 @@ use resource_rules::{
 };
 use resources::{Stream, StreamConsumer, StreamOrigin, StreamStatus};
 
+use super::lost_shards::Abandoned;
 use super::requests::UNEXPECTED;
 use super::{
     Observed, PodReply, ShardAction, ShardRequest, lost_shards, recovery, replicas, volume_restore,
@@ -23,6 +24,7 @@ use crate::stream::placement::{Demand, ShardCounts};
 pub(super) struct Plan<'a> {
     pub(super) valid: &'a ValidStream,
     pub(super) set_name: &'a str,
+    settings: &'a Settings,
     pub(super) desired: Boundaries,
     pub(super) topology: Topology,
     origins: Vec<StreamOrigin>,
@@ -83,7 +85,7 @@ impl<'a> Plan<'a> {
         topology: Option<Topology>,
         observed: &Observed,
         set_name: &'a str,
-        settings: &Settings,
+        settings: &'a Settings,
     ) -> Plan<'a> {
         let was_desired = decode_boundaries(&status.desired_boundaries).ok();
         let desired = match (&valid.mode, &valid.boundaries) {
@@ -103,6 +105,7 @@ impl<'a> Plan<'a> {
         Plan {
             valid,
             set_name,
+            settings,
             desired,
             topology,
             origins: status.origins.clone(),
@@ -260,7 +263,9 @@ impl<'a> Plan<'a> {
         let topology = Topology::of(plan).ok().flatten().filter(|_| !plan.origins.is_empty());
         let topology = Topology::new(topology.ok_or(UNEXPECTED)?.shards);
         let boundaries = decode_boundaries(&plan.desired_boundaries)?;
-        self.take_shards(stream, status, topology, boundaries, plan.origins.clone())
+        self.take_shards(stream, status, topology, boundaries, plan.origins.clone())?;
+        self.restored_consumers.clone_from(&plan.consumers);
+        Ok(())
     }
 
     /// Begins with the shards of an earlier stream, whose open shards had these boundaries.
@@ -292,14 +297,17 @@ impl<'a> Plan<'a> {
         observed: &Observed,
         now: UnixMillis,
     ) {
-        let abandoned = lost_shards::abandoned(stream, &self.topology, observed);
+        let abandoned = lost_shards::abandoned(stream, &self.topology, observed, self.settings);
         if self.topology.shards.is_changing() {
-            self.continue_reshard(&abandoned, observed);
-            return;
+            self.continue_reshard(&abandoned.removed, observed);
+            return self.request_rebuilds(&abandoned, observed);
         }
-        if !abandoned.is_empty() || recovery::needs_replacement(&self.topology) {
-            self.replace_lost(&abandoned, observed, now);
-            return;
+        if !abandoned.removed.is_empty()
+            || !abandoned.in_bucket.is_empty()
+            || recovery::needs_replacement(&self.topology)
+        {
+            self.request_rebuilds(&abandoned, observed);
+            return self.replace_lost(&abandoned, observed, now);
         }
         let wave = model::plan(&self.topology.shards, &self.desired);
         let wave =
@@ -330,24 +338,32 @@ impl<'a> Plan<'a> {
     }
 
     /// Removes the abandoned shards that are closed. Begins to replace the others, and those with a survivor.
-    fn replace_lost(
-        &mut self,
-        abandoned: &BTreeSet<ShardId>,
-        observed: &Observed,
-        now: UnixMillis,
-    ) {
-        forget_lost(&mut self.topology, abandoned);
+    fn replace_lost(&mut self, abandoned: &Abandoned, observed: &Observed, now: UnixMillis) {
+        forget_lost(&mut self.topology, &abandoned.removed);
         for id in self.topology.shards.in_state(ShardState::Open) {
-            if abandoned.contains(&id) {
+            if abandoned.removed.contains(&id) {
                 self.topology.shards.begin_replacement(id, now);
                 self.phase = "UPDATING";
-            } else if lost_shards::has_survivor(id, &self.topology) {
+            } else if abandoned.in_bucket.contains(&id)
+                || lost_shards::has_survivor(id, &self.topology)
+            {
                 // The KCL takes an only child for that of a merge, and would wait for its other parent.
                 self.topology.shards.begin_halving(id, now);
                 self.phase = "UPDATING";
             }
         }
         self.place(observed);
+    }
+
+    /// Asks pods to create lost logs from the bucket. Such a log is closed, so an open shard has to get its children first.
+    fn request_rebuilds(&mut self, abandoned: &Abandoned, observed: &Observed) {
+        let is_open = |id: ShardId| {
+            self.topology.shards.get(id).is_some_and(|it| it.state == ShardState::Open)
+        };
+        let shards = abandoned.in_bucket.iter().filter(|id| !is_open(**id));
+        self.pending.requests.extend(
+            shards.map(|id| reshard_request(*id, ShardAction::Open, &self.topology, observed)),
+        );
     }
 
     /// Returns true when the status has room for the result of the reshard. If not, the current
@@ -370,7 +386,7 @@ impl<'a> Plan<'a> {
         });
         self.failures.extend(failed);
         self.pending = continue_reshard(&mut self.topology, abandoned, observed);
-        if !self.pending.is_done() {
+        if !self.pending.is_done() || self.topology.shards.is_changing() {
             return;
         }
         let is_done = model::plan(&self.topology.shards, &self.desired).is_empty();
@@ -378,7 +394,8 @@ impl<'a> Plan<'a> {
     }
 
     fn remove_expired(&mut self, now: UnixMillis) {
-        let hours = u64::from(self.valid.retention_hours);
+        let hours =
+            u64::from(self.valid.retention_hours.unwrap_or(model::limits::RETENTION_HOURS_MIN));
         let horizon = now.saturating_sub(Duration::from_secs(hours * 3600));
         self.topology.shards.forget_closed_before(horizon);
         // The pods delete the logs when they next compare them with the status.
@@ -479,7 +496,11 @@ pub(super) fn continue_reshard(
     // No pod can close a log that is lost.
     let lost =
         abandoned.iter().map(|id| (*id, LogState::Closed { end: Offset(0), at: UnixMillis(0) }));
-    let logs = observed.replies.iter().filter_map(log_state).chain(lost).collect();
+    let closing = topology.shards.in_state(ShardState::Closing).into_iter();
+    let failed = closing
+        .filter(|id| lost_shards::is_lost(*id, topology, observed))
+        .map(|id| (id, LogState::Failed));
+    let logs = failed.chain(observed.replies.iter().filter_map(log_state)).chain(lost).collect();
     let requests = |shards: &[ShardId], action: ShardAction| -> Vec<ShardRequest> {
         let request = |shard: &ShardId| reshard_request(*shard, action, topology, observed);
         shards.iter().filter(|shard| !abandoned.contains(shard)).map(request).collect()
@@ -502,6 +523,7 @@ pub(super) fn continue_reshard(
             forget_lost(topology, abandoned);
             PendingRequests::default()
         }
+        ReshardStep::Blocked(_) => PendingRequests::default(),
     }
 }
 

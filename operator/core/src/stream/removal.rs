@@ -5,7 +5,7 @@
 //!  other streams stay in the pool        the stream's logs on its pods ─────────────────────────► finalizer
 //! ```
 //!
-//! Before either, the pods delete the objects of tiered storage, because only they have the credentials. With `--cascade=orphan`, only the finalizer is removed.
+//! Before either, the pods delete or complete the objects of tiered storage, because only they have the credentials. With `--cascade=orphan`, only the finalizer is removed.
 //!
 //! The order matters, because a deleted claim exists until the last pod that uses it is gone. If a
 //! new stream took over the StatefulSet too early, its pods would write to volumes that are about
@@ -65,8 +65,8 @@ pub(super) fn delete(
     let message = match &remaining {
         RemainingWork::Wait(objects) => format!("waiting for the deletion of {objects}"),
         RemainingWork::Objects(_) => {
-            "waiting until the pods have deleted the objects in the bucket; their logs have the \
-            errors. To keep the objects, set spec.tieredStorage.deletionPolicy to Retain"
+            "waiting until the pods have deleted the objects in the bucket, or have uploaded the last records for Retain; \
+            their logs have the errors. To leave the bucket as it is, set spec.tieredStorage.deletionPolicy to Retain, and enabled to false"
                 .to_owned()
         }
         RemainingWork::Requests(requests) => {
@@ -93,7 +93,7 @@ pub(super) fn delete(
     decision
 }
 
-/// Returns the requests to delete the stream's objects, unless they are deleted or have to stay.
+/// Returns the requests to delete the stream's objects, or to complete those that are retained, unless that is done.
 fn remaining_objects(
     stream: &Stream,
     topology: &Topology,
@@ -103,7 +103,11 @@ fn remaining_objects(
     let tier = TierSettings::of(stream, settings.tiered_storage.as_ref())?;
     let has_pods = observed.children.get("StatefulSet").is_some_and(|set| !is_being_deleted(set));
     let had_records = topology.shards.shards().iter().any(|it| it.state != ShardState::Pending);
-    if tier.retains_objects || !has_pods || !had_records || is_orphaned(stream, observed) {
+    // Retained volumes keep their logs, which a request would remove. Their pods upload when they stop.
+    let retains_volumes = stream.spec.storage.as_ref().and_then(|it| it.deletion_policy)
+        == Some(DeletionPolicy::Retain);
+    let is_final = retains_volumes || tier.retains_objects && tier.upload_interval.is_none();
+    if is_final || !has_pods || !had_records || is_orphaned(stream, observed) {
         return None;
     }
     // Each pod deletes all objects of the stream, after it has stopped its uploads.

@@ -12,7 +12,9 @@ use std::time::Duration;
 
 use membership::Placement;
 use model::{Boundaries, ShardId, ShardState, UnixMillis};
-use resource_rules::identity::{FormerStream, VolumeRequest, annotated_uid, annotation};
+use resource_rules::identity::{
+    FormerStream, VolumeRequest, annotated_shards, annotated_uid, annotation,
+};
 use resource_rules::{Topology, names, stream_uid};
 use resources::{Stream, StreamConsumer, StreamOrigin};
 
@@ -206,7 +208,7 @@ fn plan(
 
 /// A shard without a log would come back empty, so a user has to agree.
 fn check_logs(stream: &Stream, former: &Topology, logs: &BTreeSet<ShardId>) -> Result<(), String> {
-    let abandoned = lost_shards::annotated(stream, names::ABANDON_SHARDS).unwrap_or_default();
+    let abandoned = annotated_shards(stream, names::ABANDON_SHARDS).unwrap_or_default();
     let opened = former.shards.shards().iter().filter(|shard| shard.state != ShardState::Pending);
     let missing = Vec::from_iter(opened.map(|shard| shard.id).filter(|id| !logs.contains(id)));
     let Some(first) = missing.iter().find(|id| !abandoned.contains(id)) else { return Ok(()) };
@@ -228,7 +230,7 @@ pub(super) fn elect_newest_replicas(
     topology: &mut Topology,
     observed: &Observed,
 ) -> (Vec<ShardRequest>, Option<String>) {
-    let recovered = lost_shards::annotated(stream, names::RECOVER_SHARDS).unwrap_or_default();
+    let recovered = annotated_shards(stream, names::RECOVER_SHARDS).unwrap_or_default();
     let (mut requests, mut lost) = (Vec::new(), Vec::new());
     for (shard, placement) in
         topology.placements.iter_mut().filter(|(_, it)| it.only_candidate.is_some())

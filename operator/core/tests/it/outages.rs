@@ -40,7 +40,7 @@ fn shards_without_a_log_are_replaced_only_when_a_user_gives_them_up() {
     cluster.fail(&[0, 2], &no_log());
     cluster.settle();
     let message = "ShardsUnavailable: 2 of 3 shards are unavailable; shardId-000000000000 on pod clicks-stream-0: no log \
-                   found. Restore the volume. If it is permanently lost, accept the loss of its records: kubectl annotate stream clicks \
+                   found. Restore the volume. If it is permanently lost, accept the loss of its records, except those in a bucket: kubectl annotate stream clicks \
                    -n shop --overwrite leat.dev/abandon-shards=0,2";
     assert_eq!(cluster.condition("Ready"), format!("False {message}"));
     assert_eq!(cluster.condition("Degraded"), format!("True {message}"));
@@ -56,6 +56,22 @@ fn shards_without_a_log_are_replaced_only_when_a_user_gives_them_up() {
         resource_rules::identity::annotation(&cluster.stream.metadata, names::ABANDON_SHARDS),
         None
     );
+}
+
+#[test]
+fn a_lost_shard_with_a_bucket_gets_children_and_is_then_opened_again() {
+    let bucket = serde_yaml::from_str("s3: {bucket: lake}").unwrap();
+    let mut cluster = Cluster::new(StreamSpec { tiered_storage: Some(bucket), ..shards(2) });
+    cluster.settle();
+    cluster.fail(&[0], &no_log());
+    cluster.abandon("0");
+    let opens_it = |it: &ShardRequest| (it.shard, it.action) == (ShardId(0), ShardAction::Open);
+    assert!((0..10).any(|_| cluster.reconcile().requests.iter().any(opens_it)));
+    assert_eq!(cluster.lineage(), [(0, None), (1, None), (2, Some(0)), (3, Some(0))]);
+    cluster.check = Some(PodCheck::default());
+    cluster.settle();
+    assert_eq!(cluster.lineage()[0], (0, None));
+    assert!(cluster.condition("Ready").starts_with("True"));
 }
 
 #[test]

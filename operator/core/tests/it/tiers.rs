@@ -68,8 +68,16 @@ fn pods_stay_until_they_have_deleted_the_objects() {
 }
 
 #[test]
-fn retained_objects_need_no_pod() {
+fn retained_objects_get_the_last_records_before_the_pods_go() {
     let mut cluster = tiered(&format!("{BUCKET}, deletionPolicy: Retain"));
+    cluster.delete();
+    assert_eq!(cluster.reconcile().removal, None);
+    assert!(matches!(cluster.reconcile().removal, Some(Removal::StatefulSet { .. })));
+}
+
+#[test]
+fn retained_objects_need_no_pod_without_uploads() {
+    let mut cluster = tiered(&format!("{BUCKET}, deletionPolicy: Retain, enabled: false"));
     cluster.delete();
     assert!(matches!(cluster.reconcile().removal, Some(Removal::StatefulSet { .. })));
     assert_eq!(cluster.requested, []);

@@ -23,8 +23,6 @@ use crate::status::StatusReport;
 /// The last chunk of a growing file is uploaded again with each checkpoint.
 const CHUNK_BYTES: u64 = 4 << 20;
 const NAME_BYTES: usize = 16;
-/// S3 deletes at most this number of objects in one request.
-const DELETIONS_MAX: usize = 1_000;
 /// The longest time until the bucket gets the progress, and loses a deleted snapshot.
 const INTERVAL_MAX: Duration = Duration::from_secs(60);
 const RETRY_PAUSE: Duration = Duration::from_secs(5);
@@ -155,14 +153,14 @@ impl Uploader {
 
     async fn begin_run(&mut self) -> Result<u64, BucketError> {
         self.root = self.folder.read_root().await?;
-        self.stored = self.folder.chunks().list(usize::MAX).await?.into_iter().collect();
+        self.stored = self.folder.chunks().names().await?.into_iter().collect();
         Ok(*self.run.insert(self.root.as_ref().map_or(1, |root| root.run + 1)))
     }
 
     /// The listing also reveals lost chunks, which the next upload replaces.
     async fn delete_unused(&mut self, root: Root) -> Result<(), BucketError> {
         let chunks = self.folder.chunks();
-        let listed = chunks.list(usize::MAX).await?;
+        let listed = chunks.names().await?;
         if self.folder.read_root().await?.is_some_and(|newest| newest != root) {
             self.is_taken_over = true;
             return Err(BucketError::TakenOver(self.folder.folder.to_string()));
@@ -172,10 +170,7 @@ impl Uploader {
         let (kept, unused): (Vec<_>, Vec<_>) =
             listed.into_iter().partition(|name| used.contains(name));
         (self.stored, self.root) = (kept.into_iter().collect(), Some(root));
-        for names in unused.chunks(DELETIONS_MAX) {
-            chunks.delete(names).await?;
-        }
-        Ok(())
+        Ok(chunks.delete(&unused).await?)
     }
 
     fn has_all<'a>(&self, mut chunks: impl Iterator<Item = &'a Chunk>) -> bool {

@@ -5,11 +5,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use catalog::Stream;
-use consumer::{HeldLease, LeaseState, ReaderOptions, ShardReader, Share, Start, readable};
+use consumer::{
+    HeldLease, LeaseState, ReaderError, ReaderOptions, ShardReader, Share, Start, readable,
+};
 use futures_util::FutureExt;
 use futures_util::future::join_all;
 use model::{Shard, ShardId, ShardState, StreamUid};
-use shard::{LEASE, Lease, ShardHandle};
+use shard::{LEASE, Lease, REBUILT_AT, ShardHandle};
 use tokio::sync::watch;
 use tokio::task::{AbortHandle, Id, JoinError, JoinSet};
 use tokio::time::Instant;
@@ -209,17 +211,15 @@ impl Workers {
         // A stream whose shards are pending may still get restored ones.
         stream.shards.boundaries()?;
         let restored = stream.shards.shards().iter().filter(|it| stream.origin_of(it.id).is_some());
-        for shard in restored.rev() {
+        let ask = async |shard: &Shard| {
             let handle = self.source.shards.find(stream.uid, shard.id)?;
-            let start = tokio::time::timeout(
-                CHECKPOINT_TIMEOUT,
-                self.options.names.restored_start(&handle),
-            );
-            if let Some(start) = start.await.ok()?.ok()? {
-                return Some(start);
-            }
-        }
-        Some(self.options.start)
+            let start = self.options.names.restored_start(&handle);
+            tokio::time::timeout(CHECKPOINT_TIMEOUT, start).await.ok()?.ok()
+        };
+        // All shards have the same start, so a damaged one matters only if no other has any.
+        let answers = join_all(restored.rev().map(ask)).await;
+        let found = answers.iter().find_map(|answer| (*answer)?);
+        found.or(answers.iter().all(Option::is_some).then_some(self.options.start))
     }
 
     /// Checks which closed shards without a worker are completely delivered.
@@ -256,9 +256,10 @@ impl Workers {
             .collect::<Vec<_>>();
         for (shard, handle) in idle {
             let id = shard.id;
+            let fork = stream.origin_of(id).and(stream.first_own_shard()).map_or(0, |it| it.id.0);
             let work = work(
                 Arc::clone(&self.pipeline),
-                (shard, handle),
+                (shard, handle, fork),
                 ReaderOptions { start, ..self.options.clone() },
                 self.source.sharing.share.clone(),
                 self.stopped.clone(),
@@ -323,10 +324,11 @@ fn claim_to_compact(source: Source, options: &ReaderOptions) -> ClaimLease {
     })
 }
 
-/// Delivers a shard until the delivery stops, or another process claims the shard.
+/// Delivers a shard until the delivery stops, or another process claims the shard. `fork` identifies the restore that has
+/// brought the shard back, or is 0.
 async fn work(
     pipeline: Arc<Pipeline>,
-    (shard, handle): (Shard, ShardHandle),
+    (shard, handle, fork): (Shard, ShardHandle, u32),
     options: ReaderOptions,
     share: watch::Receiver<Share>,
     mut stopped: watch::Receiver<Stop>,
@@ -337,6 +339,10 @@ async fn work(
     let reader = match ShardReader::open(handle, options, vacant_for).await {
         Ok(reader) => reader,
         Err(error) => return error.into(),
+    };
+    let history = match reader.shard().checkpoint(REBUILT_AT).await {
+        Ok(rebuilt) => u128::from(fork) << 64 | u128::from(rebuilt.unwrap_or_default().0),
+        Err(error) => return ReaderError::from(error).into(),
     };
     if !matches!(pipeline.output, Output::Copies(_))
         && let Err(error) = reader.set_fork(&copies, pipeline.copies.is_some()).await
@@ -349,7 +355,7 @@ async fn work(
         Output::Function(trigger) => {
             trigger_worker::run(&pipeline, trigger, shard, reader, worker_stop).boxed()
         }
-        _ => worker::run(Arc::clone(&pipeline), shard, reader, worker_stop).boxed(),
+        _ => worker::run(Arc::clone(&pipeline), shard, history, reader, worker_stop).boxed(),
     };
     loop {
         tokio::select! {

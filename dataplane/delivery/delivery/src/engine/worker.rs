@@ -18,6 +18,9 @@
 //! version. If the edit changes the content or the boundaries of objects, the repeated window has other names
 //! nevertheless, so that a late upload cannot replace other records. Some records of this window may then be
 //! there twice.
+//!
+//! A restored or repaired shard can have fewer records than a window that it delivered before. So its *history* is part of
+//! the names too, and the shorter window replaces nothing.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -86,12 +89,13 @@ impl From<WindowError> for WorkerEnd {
 pub(crate) async fn run(
     pipeline: Arc<Pipeline>,
     shard: Shard,
+    history: u128,
     reader: ShardReader,
     stopped: watch::Receiver<Stop>,
 ) -> WorkerEnd {
     let status = pipeline.shard_status(shard.id);
     let _status_guard = StatusGuard { pipeline: Arc::clone(&pipeline), shard: shard.id };
-    let mut worker = Worker { pipeline, status, shard, reader, stopped };
+    let mut worker = Worker { pipeline, status, shard, history, reader, stopped };
     worker.report_backlog(None);
     if let Err(ended) = worker.wait_for_columns().await {
         return ended;
@@ -119,6 +123,8 @@ struct Worker {
     pipeline: Arc<Pipeline>,
     status: Arc<ShardStatus>,
     shard: Shard,
+    /// 0 for a shard that was never restored or repaired.
+    history: u128,
     reader: ShardReader,
     stopped: watch::Receiver<Stop>,
 }
@@ -150,7 +156,8 @@ impl Worker {
         let start = self.reader.cursor.next();
         let (stored, version) = (self.reader.window_end(), self.reader.window_version());
         let mut until = WindowEnd { fixed: stored, stored, version, deadline: None };
-        let id = self.pipeline.window_id(version, self.shard.id, start);
+        let mut id = self.pipeline.window_id(version, self.shard.id, start);
+        id.settings_hash ^= self.history;
         let mut window = Window::new(&self.pipeline, Arc::clone(&self.status), id);
         let ended = self.gather(&mut window, &mut until).await?;
         let end = self.reader.cursor.next();

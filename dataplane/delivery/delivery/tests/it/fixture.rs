@@ -195,6 +195,7 @@ impl Fixture {
                 version: 0,
                 placement: None,
                 tier: None,
+                is_superseded: false,
             };
             let mode = OpenMode::Create(LogId(u64::from(shard.id.0) + 1));
             let path = self.directory.path().join(format!("{}-{}", stream.uid.0, shard.id));

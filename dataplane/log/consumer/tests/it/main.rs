@@ -48,6 +48,7 @@ impl OneShard {
             version: 0,
             placement: None,
             tier: None,
+            is_superseded: false,
         };
         self.engine.open(self.directory.path().join("shard"), mode, options).await.unwrap()
     }

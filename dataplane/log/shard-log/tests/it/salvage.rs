@@ -136,7 +136,15 @@ pub(crate) async fn survey(sim: &Sim) -> Result<Survey, OpenError> {
 pub(crate) async fn salvage(sim: &Sim, survey: &Survey) -> (Records, Offset, Vec<u8>) {
     let (directory, image) = (Path::new("/data/new"), state_of(&survey.state));
     let (from, end) = (Offset(0), survey.end_max);
-    let plan = SalvagePlan { directory, from, end, image, options: options(), packing: UNLIMITED };
+    let plan = SalvagePlan {
+        directory,
+        from,
+        end,
+        timestamp_min: Default::default(),
+        image,
+        options: options(),
+        packing: UNLIMITED,
+    };
     shard_log::salvage(&sim.storage(), survey, plan, |_| {}).await.unwrap();
     sim.restart();
     read_log(sim, directory).await.unwrap()

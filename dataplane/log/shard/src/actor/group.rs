@@ -387,7 +387,7 @@ impl<S: Storage> Actor<S> {
         let horizon = self.state.clock.retention_time().saturating_sub(options.retention.age);
         let (bytes_max, local) =
             (options.retention.bytes_max, self.state.local_limits(&self.machine));
-        let limits = Trim { horizon, bytes_max, hold, local };
+        let limits = self.verified(Trim { horizon, bytes_max, hold, local }, &group.reader);
         if group.reader.time_until_trim(&limits) == Some(Duration::ZERO) {
             group.replica.trim(limits);
         }

@@ -177,6 +177,8 @@ impl<S: Storage> Actor<S> {
                 // The caller knows that the shard is closed, so this replica is behind.
                 false => Err(Unavailable::NotLeader.into()),
             }
+        } else if self.configured.is_superseded {
+            Err(AppendError::Closed)
         } else if unavailable.is_some() || self.lacks_space.is_some() {
             Err(Unavailable::DiskFull.into())
         } else if let Err(number) = self.sealer {

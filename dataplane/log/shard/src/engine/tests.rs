@@ -52,6 +52,7 @@ fn options() -> ShardOptions {
         version: 0,
         placement: None,
         tier: None,
+        is_superseded: false,
     }
 }
 

@@ -364,6 +364,8 @@ impl Proxy {
                         other => Err(convert::read_error(other)),
                     });
             }
+            // The caller gets `Stopped`.
+            Read::Flush { .. } => {}
             Read::Start { reply } => {
                 let _ = reply.send(self.offset(Call::StartOffset(self.shard)).await);
             }

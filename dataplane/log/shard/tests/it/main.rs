@@ -127,6 +127,7 @@ impl Node {
             version: 0,
             placement: None,
             tier: None,
+            is_superseded: false,
         };
         let mode = OpenMode::Create(LogId(1));
         let local = engine.open(directory.path().join("shard"), mode, shard).await.unwrap();

@@ -2,6 +2,8 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
+mod safety;
+
 use std::collections::BTreeMap;
 use std::future::ready;
 use std::ops::Range;
@@ -13,8 +15,8 @@ use proptest::prelude::*;
 use shard_log::format::{BatchHeader, BatchKind, encode_batch};
 use shard_log::{Batch, LogId, ReadRequest, RecordBuffer};
 use tier::{
-    Bucket, BucketRequest, Folder, Limits, Manifest, Metrics, ObjectBuilder, SharedBucket,
-    TierError, Tiering,
+    Bucket, BucketRequest, Folder, Limits, ListedObject, Manifest, Metrics, ObjectBuilder,
+    SharedBucket, TierError, Tiering,
 };
 
 const SMALL: Limits = Limits {
@@ -59,10 +61,18 @@ impl Bucket for Memory {
             .map(|it| it.slice(range.start as usize..range.end as usize)))))
     }
 
-    fn list<'a>(&'a self, folder: &'a str, count_max: usize) -> BucketRequest<'a, Vec<String>> {
+    fn list<'a>(
+        &'a self,
+        folder: &'a str,
+        after: &'a str,
+        count_max: usize,
+    ) -> BucketRequest<'a, Vec<ListedObject>> {
         let objects = &self.lock().0;
-        let names = objects.keys().take(count_max).map(|key| key[folder.len()..].to_owned());
-        Box::pin(ready(Ok(names.collect())))
+        let listed = objects.iter().filter_map(|(key, bytes)| {
+            let name = key.strip_prefix(folder).filter(|name| after < *name)?.to_owned();
+            Some(ListedObject { name, bytes: bytes.len() as u64 })
+        });
+        Box::pin(ready(Ok(listed.take(count_max).collect())))
     }
 
     fn folders<'a>(&'a self, _: &'a str) -> BucketRequest<'a, Vec<String>> {
@@ -213,7 +223,7 @@ async fn expiry_deletes_objects_and_pages_and_nothing_else() {
         if let Some(change) = folder.find_expired(&manifest, UnixMillis(horizon)).await.unwrap() {
             manifest.apply(&change);
         }
-        folder.delete_up_to(manifest.start()).await.unwrap();
+        folder.delete_up_to(manifest.start(), UnixMillis(0)).await.unwrap();
         let first = read(&folder, &manifest, 0, 1).await.unwrap();
         assert_eq!(
             first.first().map_or(manifest.end(), |it| it.header().base_offset),

@@ -267,6 +267,7 @@ fn decode(bytes: &[u8]) -> Result<Stream, String> {
             retention_bytes_per_shard: file.retention_bytes_per_shard,
             tiered_storage: file.tiered_storage.map(Arc::new),
             restore_from: file.restore_from,
+            abandoned_shards: Vec::new(),
             retains_data: file.retains_data,
             is_hidden: false,
             table: file.table.map(Arc::new),

@@ -6,9 +6,9 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use object_store::path::Path;
-use object_store::{Error, ObjectStore, ObjectStoreExt};
+use object_store::{Error, ObjectMeta, ObjectStore, ObjectStoreExt};
 use resource_rules::delivery::Bucket;
-use tier::BucketRequest;
+use tier::{BucketRequest, ListedObject};
 
 use super::{FATAL_CODES, LazyBucket};
 use crate::store::{ObjectMetadata, Store, StoreError, path};
@@ -51,11 +51,23 @@ impl tier::Bucket for LazyBucket {
         })
     }
 
-    fn list<'a>(&'a self, folder: &'a str, count_max: usize) -> BucketRequest<'a, Vec<String>> {
+    fn list<'a>(
+        &'a self,
+        folder: &'a str,
+        after: &'a str,
+        count_max: usize,
+    ) -> BucketRequest<'a, Vec<ListedObject>> {
         self.request(move |store| async move {
-            let folder = path(folder);
-            let objects = store.list(Some(&folder)).take(count_max);
-            objects.map_ok(|object| name_in(&folder, &object.location)).try_collect().await
+            let (offset, folder) = (path(&format!("{folder}{after}")), path(folder));
+            let objects = match after {
+                "" => store.list(Some(&folder)),
+                _ => store.list_with_offset(Some(&folder), &offset),
+            };
+            let listed = |it: ObjectMeta| ListedObject {
+                name: name_in(&folder, &it.location),
+                bytes: it.size,
+            };
+            objects.take(count_max).map_ok(listed).try_collect().await
         })
     }
 
@@ -95,7 +107,7 @@ impl LazyBucket {
     ) -> BucketRequest<'a, T> {
         Box::pin(async move {
             retried(|| async {
-                let result = request(self.client().await?.store).await;
+                let result = request(self.client().await?).await;
                 if result.is_err() {
                     // The Secrets may have been replaced. Listings do not report a refusal as one.
                     *self.client.lock().await = None;

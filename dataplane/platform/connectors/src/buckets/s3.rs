@@ -100,7 +100,9 @@ fn builder(
     let mut builder = builder
         .with_bucket_name(&s3.name)
         .with_region(region)
-        .with_virtual_hosted_style_request(!is_path_style);
+        .with_virtual_hosted_style_request(!is_path_style)
+        // Some servers lack DeleteObjects.
+        .with_disable_bulk_delete(true);
     if let Some(endpoint) = virtual_host.or(endpoint) {
         // Other settings for the endpoint would have less priority than the environment.
         builder = builder.with_config(AmazonS3ConfigKey::S3Endpoint, endpoint);

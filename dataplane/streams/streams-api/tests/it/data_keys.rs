@@ -21,6 +21,7 @@ impl Running {
             version: 0,
             placement: None,
             tier: None,
+            is_superseded: false,
         };
         self.shard.configure(options).await.unwrap();
     }

@@ -168,6 +168,7 @@ impl Fixture {
             version: 0,
             placement: None,
             tier: None,
+            is_superseded: false,
         };
         let directory = self.directory.path().join(shard.to_string());
         let mode = OpenMode::Create(LogId(1));

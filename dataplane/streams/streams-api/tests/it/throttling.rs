@@ -22,6 +22,7 @@ async fn a_shard_admits_the_first_records_of_a_request_that_fit_its_limits() {
         version: 0,
         placement: None,
         tier: None,
+        is_superseded: false,
     };
     running.shard.configure(options).await.unwrap();
     let admitted = async |count: usize, bytes: usize| {

@@ -1,0 +1,186 @@
+//! Backups, restores and repairs beside a bucket: none of them destroys what was still safe.
+
+use std::fs;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use e2e::Leat;
+use e2e::cluster::wait;
+use serde_json::Value;
+
+use crate::clients::rust_sdk;
+use crate::commands::{resource, run, run_offline};
+use crate::directory::{files_in, wait_for_lines};
+use crate::restore::{Site, apply, check_waits, delivery, numbers, put, records, stream};
+
+const WAIT_MAX: Duration = Duration::from_secs(60);
+/// An upload interval that no test reaches.
+const NEVER: u32 = 3_600;
+
+fn objects(site: &Site, extension: &str) -> Vec<PathBuf> {
+    let mut files = files_in(&site.path("files/tier"));
+    files.retain(|path| path.extension().is_some_and(|it| it == extension));
+    files.sort();
+    files
+}
+
+fn delete(leat: &Leat) {
+    run(leat, "delete stream clicks --yes", "").unwrap();
+    let is_gone = || !run(leat, "get streams", "").is_ok_and(|it| it.contains("clicks"));
+    wait("the deletion", WAIT_MAX, || Ok(is_gone().then_some(()))).unwrap();
+}
+
+fn data(records: &[Value]) -> Vec<&str> {
+    records.iter().map(|record| record["data"].as_str().unwrap()).collect()
+}
+
+#[test]
+fn a_copy_repeats_no_number_and_harms_neither_the_objects_nor_the_deliveries_of_its_original() {
+    let site = Site::new();
+    let original = site.start("original", "original");
+    apply(&original, &(stream(NEVER, "shardCount: 1") + &delivery("lake", 0)));
+    put(&original, 0..10);
+    wait_for_lines(&site.path("files/lake"), 10);
+    run_offline(&site.path("original"), &format!("backup {}", site.path("backup").display()))
+        .unwrap();
+    original.stop().unwrap();
+    let mut copy = std::process::Command::new("cp");
+    assert!(
+        copy.arg("-a")
+            .args(["original", "copy"].map(|it| site.path(it)))
+            .status()
+            .unwrap()
+            .success()
+    );
+    let original = site.start("original", "original");
+    put(&original, 10..120);
+    wait_for_lines(&site.path("files/lake"), 120);
+    let mut all = records(&original);
+    original.stop().unwrap();
+    let (uploaded, mut delivered) = (objects(&site, "pack"), numbers(0..120));
+
+    for (name, new) in [("backup", 200..210), ("copy", 300..310)] {
+        let leat = site.start(name, name);
+        put(&leat, new.clone());
+        let found = records(&leat);
+        assert_eq!(found[..10], all[..10]);
+        assert_eq!(data(&found[10..]), numbers(new.clone()));
+        for record in &found[10..] {
+            assert!(all.iter().all(|it| it["sequenceNumber"] != record["sequenceNumber"]));
+        }
+        all.extend_from_slice(&found[10..]);
+        delivered.extend(numbers(new));
+        let has_all = || {
+            let mut lines = wait_for_lines(&site.path("files/lake"), 1);
+            lines.dedup();
+            Ok((lines == delivered).then_some(()))
+        };
+        wait("the records of all histories", WAIT_MAX, has_all).unwrap();
+        run(&leat, "delete deliverystream lake --yes", "").unwrap();
+        delete(&leat);
+        assert!(uploaded.iter().all(|object| object.exists()));
+    }
+    assert_eq!(records(&site.start("original", "original")), all[..120]);
+}
+
+#[test]
+fn a_repair_brings_a_lost_log_back_from_its_bucket() {
+    let site = Site::new();
+    let leat = site.start("data", "data");
+    apply(&leat, &stream(NEVER, "shardCount: 1"));
+    put(&leat, 0..100);
+    leat.stop().unwrap();
+    let leat = site.start("data", "data");
+    let uploaded = records(&leat);
+    put(&leat, 100..110);
+    let lost = records(&leat).pop().unwrap();
+    leat.kill();
+    for directory in ["data/shards", "data/journal"] {
+        fs::remove_dir_all(site.path(directory)).unwrap();
+    }
+
+    let printed = run_offline(&site.path("data"), "repair --yes").unwrap();
+    assert!(printed.contains("the bucket has the records before offset 100"), "{printed}");
+    assert!(printed.contains("perhaps lost"), "{printed}");
+    let leat = site.start("data", "data");
+    put(&leat, 200..210);
+    let found = records(&leat);
+    assert_eq!((&found[..100], found.len()), (&uploaded[..], 110));
+    assert!(lost["sequenceNumber"].as_str() < found[100]["sequenceNumber"].as_str());
+    leat.stop().unwrap();
+    let restored = site.start("restored", "data");
+    apply(&restored, &stream(NEVER, "restoreFrom: clicks"));
+    assert_eq!(records(&restored), found);
+}
+
+#[tokio::test]
+async fn a_retained_stream_comes_back_whole_or_names_what_is_missing() {
+    let site = Site::new();
+    let manifest = |more: &str| {
+        let tier = format!(
+            "{{directory: {{path: tier}}, uploadIntervalSeconds: {NEVER}, deletionPolicy: Retain}}"
+        );
+        resource("Stream", "clicks", &format!("{{shardCount: 2, tieredStorage: {tier}, {more}}}"))
+    };
+    let describe = async |leat: &Leat| {
+        let client = rust_sdk(&leat.endpoint());
+        let stream = client.describe_stream_summary().stream_name("clicks").send().await.unwrap();
+        let stream = stream.stream_description_summary.unwrap();
+        let tags = client.list_tags_for_stream().stream_name("clicks").send().await.unwrap().tags;
+        (stream.stream_creation_timestamp, stream.key_id, stream.consumer_count, tags)
+    };
+    let first = site.start("first", "first");
+    apply(&first, &manifest("encryption: {keyId: alias/aws/kinesis}"));
+    let client = rust_sdk(&first.endpoint());
+    client.add_tags_to_stream().stream_name("clicks").tags("team", "shop").send().await.unwrap();
+    let arn = "arn:aws:kinesis:us-east-1:000000000000:stream/clicks";
+    client.register_stream_consumer().stream_arn(arn).consumer_name("kcl").send().await.unwrap();
+    put(&first, 0..100);
+    let (all, described) = (records(&first), describe(&first).await);
+    delete(&first);
+
+    let restore = manifest("restoreFrom: clicks");
+    let second = site.start("second", "first");
+    apply(&second, &restore);
+    assert_eq!((records(&second), describe(&second).await), (all.clone(), described));
+    second.kill();
+
+    let folder =
+        site.folders().into_iter().find(|it| objects(&site, "pack")[0].starts_with(it)).unwrap();
+    fs::remove_dir_all(folder.join("00000001/root")).unwrap();
+    let restore = manifest(&format!("restoreFrom: {}", folder.file_name().unwrap().display()));
+    let third = site.start("third", "first");
+    check_waits(&third, &restore, "shardId-000000000001: its root is missing");
+    let annotated = "{name: clicks, annotations: {leat.dev/abandon-shards: '1'}}";
+    apply(&third, &restore.replace("{name: clicks}", annotated));
+    assert_eq!(records(&third), all);
+}
+
+#[test]
+fn the_objects_of_a_deleted_stream_stay_as_long_as_a_restored_one_reads_them() {
+    let site = Site::new();
+    let first = site.start("first", "first");
+    apply(&first, &stream(NEVER, "shardCount: 1"));
+    put(&first, 0..100);
+    let all = records(&first);
+    first.stop().unwrap();
+    let second = site.start("second", "first");
+    apply(&second, &stream(NEVER, "restoreFrom: clicks"));
+    site.wait_for_keys(|keys| keys.iter().any(|key| key.ends_with(".pin")));
+
+    delete(&site.start("first", "first"));
+    assert_eq!(records(&second), all);
+    delete(&second);
+    assert_eq!(objects(&site, "pack"), [] as [PathBuf; 0]);
+}
+
+#[tokio::test]
+async fn a_manifest_without_a_retention_keeps_the_one_that_the_stream_has() {
+    let site = Site::new();
+    let leat = site.start("data", "data");
+    apply(&leat, &resource("Stream", "clicks", "{retentionPeriodHours: 168}"));
+    apply(&leat, &resource("Stream", "clicks", "{shardCount: 2}"));
+    let described = rust_sdk(&leat.endpoint()).describe_stream_summary().stream_name("clicks");
+    let described = described.send().await.unwrap().stream_description_summary.unwrap();
+    assert_eq!(described.retention_period_hours, 168);
+}
