@@ -2,7 +2,7 @@
 
 use std::ffi::OsString;
 use std::net::{IpAddr, SocketAddr};
-use std::path::PathBuf;
+use std::path::{PathBuf, absolute};
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Parser, Subcommand};
@@ -26,6 +26,7 @@ use crate::commands::repair::RepairArgs;
 use crate::commands::seek::SeekArgs;
 use crate::commands::sql::QueryArgs;
 use crate::commands::tail::TailArgs;
+use crate::roles::standalone::bucket_options::BucketOptions;
 use crate::server::host_name;
 use crate::turn::TurnArgs;
 
@@ -351,6 +352,19 @@ pub(crate) struct PodArgs {
 }
 
 #[cfg(feature = "kubernetes")]
+impl StandaloneArgs {
+    pub(crate) fn bucket_options(&self) -> anyhow::Result<BucketOptions> {
+        let optional = |path: &Option<PathBuf>| path.as_ref().map(absolute).transpose();
+        Ok(BucketOptions {
+            files_dir: optional(&self.files_dir)?,
+            tiered_storage: optional(&self.tiered_storage)?,
+            bindings: optional(&self.bindings)?,
+            manifests: self.manifests.iter().map(absolute).collect::<Result<_, _>>()?,
+            region: Some(self.region.clone()),
+        })
+    }
+}
+
 impl PodArgs {
     pub(crate) fn default_tier(&self) -> Option<TieredStorage> {
         Some(tiered_storage::for_namespace(self.tiered_storage.clone()?, &self.namespace))

@@ -63,11 +63,8 @@ pub(crate) fn run(args: &RepairArgs) -> anyhow::Result<()> {
             continue;
         }
         print(&format!("{}:", shard.title()));
-        let plan = |survey: Survey| {
-            let needs_bucket = !args.without_bucket && !survey.is_state_complete;
-            let uploaded = needs_bucket.then(|| read_bucket(&args.selection.data_dir, shard));
-            Repair::plan(shard, survey, uploaded.transpose()?.flatten())
-        };
+        let data_dir = (!args.without_bucket).then_some(&*args.selection.data_dir);
+        let plan = |survey| Repair::plan(shard, survey, data_dir);
         match survey.map_err(Into::into).and_then(plan) {
             Ok(repair) => {
                 repair.describe().iter().for_each(|line| print(&format!("  {line}")));
@@ -98,28 +95,42 @@ pub(crate) fn run(args: &RepairArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The list of a shard's objects is in its log, so a damaged log can have lost it.
-fn read_bucket(data_dir: &Path, shard: &StoredShard) -> anyhow::Result<Option<UploadedShard>> {
-    let Some(stream) = &shard.stream else { return Ok(None) };
+/// Returns what the bucket has of a shard, and the offset up to which it has all records from `from` on.
+fn read_bucket(
+    data_dir: &Path,
+    shard: &StoredShard,
+    from: Offset,
+) -> anyhow::Result<Option<(UploadedShard, Offset)>> {
+    let (Some(stream), id) = (&shard.stream, ShardId(shard.id)) else { return Ok(None) };
     let read = async {
-        BucketOptions::open_tiers(data_dir)?.uploaded_shard(stream, ShardId(shard.id)).await
+        let tiers = BucketOptions::open_tiers(data_dir)?;
+        let Some(uploaded) = tiers.uploaded_shard(stream, id).await? else { return Ok(None) };
+        let intact_end = tiers.intact_end(stream, id, &uploaded, from).await?;
+        anyhow::Ok(Some((uploaded, intact_end)))
     };
     let read = Handle::current().block_on(read);
     read.context("its bucket is needed, with the credentials of the server; if it is gone for good, add --without-bucket")
 }
 
 impl Repair<'_> {
-    fn plan(
-        shard: &StoredShard,
+    /// `data_dir` leads to the bucket, unless that is gone.
+    fn plan<'a>(
+        shard: &'a StoredShard,
         survey: Survey,
-        uploaded: Option<UploadedShard>,
-    ) -> anyhow::Result<Repair<'_>> {
+        data_dir: Option<&Path>,
+    ) -> anyhow::Result<Repair<'a>> {
         ensure!(
             !survey.is_replica,
             "it is a replica, which the other replicas replace when its pod runs"
         );
         let mut machine = StateMachine::recover(&survey.state)
             .context("a later version of Leat wrote the state of the shard")?;
+        // The list of a shard's objects is in its log, so a damaged log can have lost it.
+        let needs_bucket = !survey.is_state_complete
+            || !survey.gaps(Offset::FIRST, machine.uploaded_end()).is_empty();
+        let read =
+            data_dir.filter(|_| needs_bucket).map(|it| read_bucket(it, shard, survey.start.offset));
+        let (uploaded, intact_end) = read.transpose()?.flatten().unzip();
         let is_compared = uploaded.is_some();
         let missing =
             uploaded.map_or_else(Vec::new, |UploadedShard { machine: root, missing, .. }| {
@@ -138,7 +149,13 @@ impl Repair<'_> {
         if machine.closed_at().is_some() {
             end = known_end;
         }
-        let is_uploaded = |gap: &Gap| gap.offsets.start < uploaded_end;
+        // Undamaged records leave the disk only if the bucket has them.
+        let is_uploaded = |gap: &Gap| {
+            let has_none =
+                gap.offsets.start <= survey.start.offset && uploaded_end <= gap.offsets.end;
+            gap.offsets.start < uploaded_end
+                && intact_end.is_some_and(|end| has_none || uploaded_end <= end)
+        };
         let from = match survey.gaps(Offset::FIRST, known_end).first().is_some_and(is_uploaded) {
             true => uploaded_end,
             false => Offset::FIRST,

@@ -68,7 +68,6 @@ use crate::snapshot_socket;
 use crate::stored_catalogs::{DELIVERY_SOURCES, STREAMS, TABLE_STREAMS, VIDEO_MEDIA};
 use crate::tls::EndpointTls;
 use applier::Applier;
-use bucket_options::BucketOptions;
 use config_objects::{ConfigObjects, ConfigStore};
 use deliveries::Deliveries;
 use videos::{DataEndpoint, Videos};
@@ -126,7 +125,7 @@ pub(crate) async fn serve(
     let authenticator = Arc::new(authenticator(&args)?);
     let tls = EndpointTls::open(args.tls_cert.clone(), args.tls_key.clone())?;
     connectors::egress::configure()?;
-    let bucket_options = BucketOptions::of(&args)?;
+    let bucket_options = args.bucket_options()?;
     let bindings = Arc::new(bucket_options.read_bindings()?);
     let mut wanted = manifests::parse(files, &ConfigObjects::load(&args.data_dir)?)?;
     let default_tier = bucket_options.read_default_tier()?;
@@ -174,7 +173,8 @@ pub(crate) async fn serve(
     let (video_media, table_streams) = (open_streams(VIDEO_MEDIA)?, open_streams(TABLE_STREAMS)?);
     let all_streams = [&*catalog, &sources, &video_media, &table_streams];
     let keys = Arc::new(master_keys(&args, &all_streams, &*catalogs.face_collections)?);
-    identity::fork_if_copied(&args.data_dir, &catalog, &sources, &keys, clock.now()).await?;
+    let forked = [&*catalog, &sources, &table_streams];
+    identity::fork_if_copied(&args.data_dir, forked, &keys, clock.now()).await?;
     let videos =
         Videos { catalog: Arc::clone(&catalogs.video_streams), media: Arc::clone(&video_media) };
     let load_counters = LoadCounters::default();

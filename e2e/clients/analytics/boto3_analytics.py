@@ -227,6 +227,11 @@ def snapshots() -> None:
     put(source, 8)
     analytics.start_application(ApplicationName=name)
     wait("the next sum", lambda: prices(sink) == [*want, 15])
+    # Named snapshots do not count against countMax.
+    for number in range(10):
+        analytics.create_application_snapshot(ApplicationName=name, SnapshotName=f"later-{number}")
+        wait("a later snapshot", lambda: listed()[-1][1] == "READY")
+    assert len(listed()) == 11
 
 
 def version_1_step_by_step() -> None:

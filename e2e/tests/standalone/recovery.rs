@@ -1,16 +1,20 @@
 //! Backups, restores and repairs beside a bucket: none of them destroys what was still safe.
 
+mod model;
+
 use std::fs;
 use std::path::PathBuf;
+use std::process::Command;
 use std::time::Duration;
 
-use e2e::Leat;
 use e2e::cluster::wait;
+use e2e::{Leat, Start};
 use serde_json::Value;
 
 use crate::clients::rust_sdk;
 use crate::commands::{resource, run, run_offline};
 use crate::directory::{files_in, wait_for_lines};
+use crate::repair::{damage_block, segments};
 use crate::restore::{Site, apply, check_waits, delivery, numbers, put, records, stream};
 
 const WAIT_MAX: Duration = Duration::from_secs(60);
@@ -30,6 +34,17 @@ fn delete(leat: &Leat) {
     wait("the deletion", WAIT_MAX, || Ok(is_gone().then_some(()))).unwrap();
 }
 
+fn copy(site: &Site, from: &str, to: &str) {
+    assert!(
+        Command::new("cp")
+            .arg("-a")
+            .args([from, to].map(|it| site.path(it)))
+            .status()
+            .unwrap()
+            .success()
+    );
+}
+
 fn data(records: &[Value]) -> Vec<&str> {
     records.iter().map(|record| record["data"].as_str().unwrap()).collect()
 }
@@ -44,14 +59,7 @@ fn a_copy_repeats_no_number_and_harms_neither_the_objects_nor_the_deliveries_of_
     run_offline(&site.path("original"), &format!("backup {}", site.path("backup").display()))
         .unwrap();
     original.stop().unwrap();
-    let mut copy = std::process::Command::new("cp");
-    assert!(
-        copy.arg("-a")
-            .args(["original", "copy"].map(|it| site.path(it)))
-            .status()
-            .unwrap()
-            .success()
-    );
+    copy(&site, "original", "copy");
     let original = site.start("original", "original");
     put(&original, 10..120);
     wait_for_lines(&site.path("files/lake"), 120);
@@ -81,6 +89,77 @@ fn a_copy_repeats_no_number_and_harms_neither_the_objects_nor_the_deliveries_of_
         assert!(uploaded.iter().all(|object| object.exists()));
     }
     assert_eq!(records(&site.start("original", "original")), all[..120]);
+}
+
+#[test]
+fn an_earlier_state_that_is_copied_over_its_directory_is_a_backup_and_needs_its_key() {
+    let site = Site::new();
+    let leat = site.start("data", "data");
+    apply(&leat, &stream(NEVER, "shardCount: 1"));
+    leat.stop().unwrap();
+    copy(&site, "data", "saved");
+    let leat = site.start("data", "data");
+    put(&leat, 0..1);
+    let lost = records(&leat);
+    leat.stop().unwrap();
+    fs::remove_dir_all(site.path("data/shards")).unwrap();
+    copy(&site, "saved/.", "data");
+
+    let other_keys = site.path("other.keys");
+    let start = Start::on(&site.path("data"))
+        .with(&["--encryption-key-file", other_keys.to_str().unwrap()]);
+    let error = Leat::start(&start).err().unwrap().to_string();
+    assert!(error.contains("is encrypted under another master key"), "{error}");
+    let leat = site.start("data", "data");
+    put(&leat, 1..2);
+    assert_ne!(records(&leat)[0]["sequenceNumber"], lost[0]["sequenceNumber"]);
+    leat.stop().unwrap();
+}
+
+#[test]
+fn a_lease_table_in_a_copy_has_its_own_folder() {
+    let site = Site::with_default_bucket();
+    let leat = site.start("data", "data");
+    apply(&leat, &resource("LeaseTable", "orders", "{partitionKey: {name: id, type: String}}"));
+    let original = site.wait_for_keys(|keys| keys.iter().any(|key| key.ends_with(".root")));
+    leat.stop().unwrap();
+    copy(&site, "data", "copy");
+    let leat = site.start("copy", "copy");
+    site.wait_for_keys(|keys| keys.iter().filter(|key| key.ends_with(".root")).count() == 2);
+    run(&leat, "delete leasetable orders --yes", "").unwrap();
+    site.wait_for_keys(|keys| keys == original);
+}
+
+#[test]
+fn a_look_at_an_old_backup_does_not_make_it_the_stream_to_restore() {
+    let site = Site::new();
+    let leat = site.start("data", "data");
+    apply(&leat, &stream(NEVER, "shardCount: 1"));
+    run_offline(&site.path("data"), &format!("backup {}", site.path("backup").display())).unwrap();
+    put(&leat, 0..10);
+    leat.stop().unwrap();
+    let backup = site.start("backup", "backup");
+    site.wait_for_keys(|keys| keys.iter().filter(|key| key.ends_with(".root")).count() == 5);
+    backup.stop().unwrap();
+    check_waits(&site.start("new", "data"), &stream(NEVER, "restoreFrom: clicks"), "name a folder");
+}
+
+#[test]
+fn a_repair_keeps_the_undamaged_records_that_the_bucket_has_lost() {
+    let site = Site::new();
+    let leat = site.start("data", "data");
+    apply(&leat, &stream(NEVER, "shardCount: 1"));
+    for part in [0..10, 10..20] {
+        put(&leat, part);
+    }
+    let all = records(&leat);
+    leat.stop().unwrap();
+    fs::remove_dir_all(site.path("files/tier")).unwrap();
+    damage_block(&segments(&site.path("data"), "00000000")[0], 1);
+    let printed = run_offline(&site.path("data"), "repair --yes").unwrap();
+    assert!(!printed.contains("no record is lost"), "{printed}");
+    let found = records(&site.start("data", "data"));
+    assert!(found.ends_with(&all[10..]), "{printed}");
 }
 
 #[test]
@@ -178,9 +257,12 @@ fn the_objects_of_a_deleted_stream_stay_as_long_as_a_restored_one_reads_them() {
 async fn a_manifest_without_a_retention_keeps_the_one_that_the_stream_has() {
     let site = Site::new();
     let leat = site.start("data", "data");
-    apply(&leat, &resource("Stream", "clicks", "{retentionPeriodHours: 168}"));
-    apply(&leat, &resource("Stream", "clicks", "{shardCount: 2}"));
-    let described = rust_sdk(&leat.endpoint()).describe_stream_summary().stream_name("clicks");
-    let described = described.send().await.unwrap().stream_description_summary.unwrap();
-    assert_eq!(described.retention_period_hours, 168);
+    for (spec, hours) in
+        [("{}", 24), ("{retentionPeriodHours: 168}", 168), ("{shardCount: 2}", 168)]
+    {
+        apply(&leat, &resource("Stream", "clicks", spec));
+        let described = rust_sdk(&leat.endpoint()).describe_stream_summary().stream_name("clicks");
+        let described = described.send().await.unwrap().stream_description_summary.unwrap();
+        assert_eq!(described.retention_period_hours, hours);
+    }
 }

@@ -26,7 +26,7 @@ fn read(leat: &Leat) -> Vec<(String, String)> {
 }
 
 /// The segments of a shard that have a head, the oldest first.
-fn segments(data: &Path, shard: &str) -> Vec<PathBuf> {
+pub(crate) fn segments(data: &Path, shard: &str) -> Vec<PathBuf> {
     let mut files = files_in(&data.join("shards"));
     files.retain(|it| it.parent().unwrap().ends_with(shard) && it.extension().is_some());
     let number = |path: &Path| path.file_stem().unwrap().to_str().unwrap().parse::<u64>().unwrap();
@@ -36,7 +36,7 @@ fn segments(data: &Path, shard: &str) -> Vec<PathBuf> {
 }
 
 /// Damages the batch that begins in this block.
-fn damage_block(file: &Path, block: usize) {
+pub(crate) fn damage_block(file: &Path, block: usize) {
     let mut content = fs::read(file).unwrap();
     content[block * 4_096 + 81] ^= 1;
     fs::write(file, content).unwrap();
@@ -47,7 +47,7 @@ fn last_used_block(file: &Path) -> usize {
 }
 
 /// The bounds of the sequence numbers in the lines of a repair with this label.
-fn ranges(printed: &str, label: &str) -> Vec<(String, String)> {
+pub(crate) fn ranges(printed: &str, label: &str) -> Vec<(String, String)> {
     let lines = printed.lines().filter(|line| line.trim().starts_with(label));
     let bounds = lines
         .map(|line| line.split_once("sequence numbers ").unwrap().1.split_once(" to ").unwrap());

@@ -188,7 +188,7 @@ async fn records_and_checkpoints_come_back_twice_and_the_earlier_objects_stay() 
     assert!(read_files(oldest) == objects);
 }
 
-fn call_table(leat: &Leat, operation: &str, mut input: Value) -> Value {
+pub(crate) fn call_table(leat: &Leat, operation: &str, mut input: Value) -> Value {
     input["TableName"] = "orders".into();
     let response = leat.raw(&format!(
         "POST / HTTP/1.1\r\nHost: leat\r\nConnection: close\r\nX-Amz-Target: DynamoDB_20120810.{operation}\r\n\

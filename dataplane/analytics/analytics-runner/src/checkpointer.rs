@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use analytics::{Checkpoint, Engine, STATE_FORMAT};
 use model::UnixMillis;
+use resources::analytics_app::SqlSnapshot;
 use tokio::sync::watch;
 use tokio::task::{JoinHandle, block_in_place, spawn_blocking};
 use tokio::time::Instant;
@@ -88,8 +89,7 @@ impl Checkpointer {
     fn due_snapshot(&self, now: UnixMillis) -> Option<String> {
         let settings = self.snapshots.borrow();
         let is_due = |interval| self.last_snapshot.saturating_add(interval) <= now;
-        let periodic =
-            || settings.interval.is_some_and(is_due).then(|| format!("periodic-{}", now.0));
+        let periodic = || settings.interval.is_some_and(is_due).then(|| periodic_name(now));
         settings.take.clone().filter(|_| settings.take != self.taken_name).or_else(periodic)
     }
 
@@ -187,8 +187,7 @@ impl CheckpointWriter {
             self.status.set_checkpoint(manifest.created);
         }
         let Some(name) = &manifest.name else { return Ok(()) };
-        let mut older = snapshots.list()?;
-        if older.iter().any(|snapshot| snapshot.manifest.name == manifest.name) {
+        if snapshots.list()?.iter().any(|snapshot| snapshot.manifest.name == manifest.name) {
             return Ok(());
         }
         snapshots.add(manifest.clone(), &written.bytes, &self.working)?;
@@ -196,12 +195,15 @@ impl CheckpointWriter {
             application = self.application,
             "took the snapshot {name} of an SQL application"
         );
-        let excess = (older.len() + 1).saturating_sub(settings.count_max);
+        let mut periodic = snapshots.list()?;
+        periodic.retain(|it| it.manifest.name == Some(periodic_name(it.manifest.created)));
+        let excess = periodic.len().saturating_sub(settings.count_max);
+        periodic.pop();
         // The snapshots that the settings name are still needed.
-        older.retain(|snapshot| {
+        periodic.retain(|snapshot| {
             ![&settings.take, &settings.restore].contains(&&snapshot.manifest.name)
         });
-        Ok(older.iter().take(excess).try_for_each(|snapshot| snapshot.remove())?)
+        Ok(periodic.iter().take(excess).try_for_each(|snapshot| snapshot.remove())?)
     }
 
     /// Returns true if there is no error.
@@ -213,4 +215,8 @@ impl CheckpointWriter {
         self.status.checkpoint_written.notify_one();
         is_written
     }
+}
+
+fn periodic_name(created: UnixMillis) -> String {
+    format!("{}{}", SqlSnapshot::PERIODIC_PREFIX, created.0)
 }

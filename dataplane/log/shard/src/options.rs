@@ -42,7 +42,8 @@ pub struct TierOptions {
 }
 
 impl TierOptions {
-    pub(crate) fn root_folder(&self) -> &tier::Folder {
+    #[must_use]
+    pub fn root_folder(&self) -> &tier::Folder {
         self.restored.as_ref().map_or(&self.folder, |(_, folder)| folder)
     }
 }

@@ -63,6 +63,8 @@ pub struct Settings {
     pub restore_from: Option<String>,
     /// The shards that come back from the bucket although records are missing. A single process does not store this.
     pub abandoned_shards: Vec<ShardId>,
+    /// Replaces the uid in the name of the bucket's folder, for a lease table in a copy of a data directory.
+    pub folder_id: Option<u64>,
     /// True if `storage.deletionPolicy` is `Retain`.
     pub retains_data: bool,
     /// True on Kubernetes for the storage of another resource, whose records are not uploaded.
@@ -297,6 +299,7 @@ impl Default for Settings {
             tiered_storage: None,
             restore_from: None,
             abandoned_shards: Vec::new(),
+            folder_id: None,
             retains_data: false,
             is_hidden: false,
             table: None,

@@ -107,6 +107,7 @@ fn settings(resource: &Stream, data_keys: &[DataKey]) -> Settings {
         tiered_storage: spec.tiered_storage.clone().map(Arc::new),
         restore_from: spec.restore_from.clone(),
         abandoned_shards: annotated_shards(resource, names::ABANDON_SHARDS).unwrap_or_default(),
+        folder_id: None,
         retains_data: spec.storage.as_ref().and_then(|it| it.deletion_policy)
             == Some(DeletionPolicy::Retain),
         is_hidden: resource.is_hidden(),

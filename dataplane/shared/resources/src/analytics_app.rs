@@ -231,7 +231,7 @@ pub struct Snapshots {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub interval_seconds: Option<u32>,
 
-    /// The number of snapshots to keep. The oldest is deleted first. With runtime Flink, snapshots
+    /// The number of snapshots to keep. The oldest is deleted first. Snapshots
     /// that take has named do not count, and stay. 10 when not set.
     #[schemars(range(min = 1, max = 1000))]
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -502,6 +502,11 @@ pub struct SqlSnapshot {
 
     /// The version of the application in the AWS API that wrote it.
     pub application_version: u64,
+}
+
+impl SqlSnapshot {
+    /// The start of the names that no user has given.
+    pub const PERIODIC_PREFIX: &str = "periodic-";
 }
 
 impl AnalyticsAppSpec {

@@ -2,7 +2,7 @@
 
 use std::fs;
 use std::io::ErrorKind;
-use std::path::{Path, PathBuf, absolute};
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use anyhow::Context;
@@ -18,7 +18,6 @@ use storage::crashsafe;
 
 use super::config_objects::ConfigObjects;
 use super::manifests;
-use crate::args::StandaloneArgs;
 use crate::budgets::Budgets;
 use crate::services::manifests::ManifestFile;
 
@@ -26,26 +25,15 @@ const FILE_NAME: &str = "bucket-options.json";
 
 #[derive(Default, Serialize, Deserialize)]
 pub(crate) struct BucketOptions {
-    files_dir: Option<PathBuf>,
-    tiered_storage: Option<PathBuf>,
-    bindings: Option<PathBuf>,
+    pub(crate) files_dir: Option<PathBuf>,
+    pub(crate) tiered_storage: Option<PathBuf>,
+    pub(crate) bindings: Option<PathBuf>,
     /// They can have the Secrets for a bucket.
-    manifests: Vec<PathBuf>,
-    region: Option<String>,
+    pub(crate) manifests: Vec<PathBuf>,
+    pub(crate) region: Option<String>,
 }
 
 impl BucketOptions {
-    pub(super) fn of(args: &StandaloneArgs) -> anyhow::Result<BucketOptions> {
-        let optional = |path: &Option<PathBuf>| path.as_ref().map(absolute).transpose();
-        Ok(BucketOptions {
-            files_dir: optional(&args.files_dir)?,
-            tiered_storage: optional(&args.tiered_storage)?,
-            bindings: optional(&args.bindings)?,
-            manifests: args.manifests.iter().map(absolute).collect::<Result<_, _>>()?,
-            region: Some(args.region.clone()),
-        })
-    }
-
     /// A full disk must not prevent a start.
     pub(super) fn save(&self, data_dir: &Path) {
         let file = data_dir.join(FILE_NAME);

@@ -1,7 +1,7 @@
 //! Tells a copy of a data directory from the original, which may have gone on since, or may still run.
 //!
-//! The file `identity` has its own time of birth, which no tool copies. `leat backup` does not rely on that, because some file
-//! systems keep no such time.
+//! The file `identity` has its own time of birth, which no tool copies. Each start creates it anew, so that an earlier state is
+//! also noticed when it is copied over the original. `leat backup` does not rely on that time, because some file systems keep none.
 
 use std::fs;
 use std::io::{self, ErrorKind};
@@ -12,36 +12,41 @@ use anyhow::Context;
 use catalog::LocalCatalog;
 use encryption::MasterKeys;
 use model::UnixMillis;
-use shard_manager::{ForkedUid, fork_streams};
+use shard_manager::{ForkedUid, fork_streams, fork_tables};
 use storage::crashsafe;
 
 pub(crate) const FILE_NAME: &str = "identity";
 /// The content of the file in a backup.
 pub(crate) const OF_BACKUP: &str = "backup\n";
 
-/// Runs before any shard is opened. `sources` has the streams of DirectPut producers.
+/// Runs before any shard is opened. `sources` has the streams of DirectPut producers, and `tables` those of lease tables.
 pub(super) async fn fork_if_copied(
     data_dir: &Path,
-    streams: &LocalCatalog,
-    sources: &LocalCatalog,
+    [streams, sources, tables]: [&LocalCatalog; 3],
     keys: &MasterKeys,
     now: UnixMillis,
 ) -> anyhow::Result<()> {
     let file = data_dir.join(FILE_NAME);
-    match fs::read(&file) {
-        Err(error) if error.kind() == ErrorKind::NotFound => {}
+    let is_copy = match fs::read(&file) {
+        Err(error) if error.kind() == ErrorKind::NotFound => false,
         Err(error) => return Err(error).with_context(|| format!("read {}", file.display())),
-        Ok(content) if content == birth_time(&file)?.as_bytes() => return Ok(()),
-        Ok(_) => {
-            tracing::info!(
-                "{} is a backup or a copy, so its shards are closed, and new records go to their children",
-                data_dir.display()
-            );
-            let shards = data_dir.join("shards");
-            fork_streams(streams, &shards, ForkedUid::New, keys, now).await?;
-            fork_streams(sources, &shards, ForkedUid::Same, keys, now).await?;
+        Ok(content) => content != birth_time(&file)?.as_bytes(),
+    };
+    if !is_copy {
+        // A full disk must not prevent a start.
+        if let Err(error) = write(&file) {
+            tracing::warn!(%error, "writing {} failed, so a copy may be taken for the original", file.display());
         }
+        return Ok(());
     }
+    tracing::info!(
+        "{} is a backup or a copy, so its shards are closed, and new records go to their children",
+        data_dir.display()
+    );
+    let shards = data_dir.join("shards");
+    fork_streams(streams, &shards, ForkedUid::New, keys, now).await?;
+    fork_streams(sources, &shards, ForkedUid::Same, keys, now).await?;
+    fork_tables(tables).await?;
     write(&file).with_context(|| format!("write {}", file.display()))
 }
 

@@ -349,6 +349,7 @@ fn configure(
             _ => current.abandoned_shards.clone(),
         },
         retains_data: wanted.retains_data,
+        folder_id: None,
         is_hidden: false,
         table: None,
         mode,

@@ -5,7 +5,7 @@
 
 use std::path::Path;
 
-use anyhow::Context;
+use anyhow::{Context, ensure};
 use catalog::{Entries, LocalCatalog, Phase, Stream};
 use encryption::MasterKeys;
 use model::{StreamUid, UnixMillis};
@@ -13,6 +13,7 @@ use resources::StreamOrigin;
 
 use crate::directories::stream_directory;
 use crate::former_streams;
+use crate::keyring::has_newest_key;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum ForkedUid {
@@ -32,17 +33,36 @@ pub async fn fork_streams(
     keys: &MasterKeys,
     now: UnixMillis,
 ) -> anyhow::Result<()> {
-    for stream in catalog.list(None, usize::MAX).iter().filter(|it| it.phase != Phase::Deleting) {
+    let failure = |stream: &Stream| {
+        format!("continue stream {} in a copy of its data directory", stream.name)
+    };
+    let all = catalog.list(None, usize::MAX);
+    let streams = all.iter().filter(|it| it.phase != Phase::Deleting);
+    // Nothing changes unless all streams can go on, or each failed start would fork the others again.
+    let planned =
+        streams.map(|it| Ok((it, forked(it, uid, keys, now).with_context(|| failure(it))?)));
+    for (stream, forked) in planned.collect::<anyhow::Result<Vec<_>>>()? {
         let fork = async {
             // An earlier attempt may have ended between its two steps.
             let in_place = stream.origins.last().filter(|it| it.version_on_volumes.is_some());
             move_logs(directory, in_place.and_then(StreamOrigin::uid), stream.uid)?;
-            let forked = catalog.replace(forked(stream, uid, keys, now)?).await?;
+            let forked = catalog.replace(forked).await?;
             move_logs(directory, Some(stream.uid.0), forked.uid)
         };
-        fork.await.with_context(|| {
-            format!("continue stream {} in a copy of its data directory", stream.name)
-        })?;
+        fork.await.with_context(|| failure(stream))?;
+    }
+    Ok(())
+}
+
+/// Gives the streams of lease tables new folders. They keep their shards, because nobody has a position in them.
+///
+/// # Errors
+/// The disk failed.
+pub async fn fork_tables(catalog: &LocalCatalog) -> anyhow::Result<()> {
+    for stream in catalog.list(None, usize::MAX) {
+        let mut forked = (*stream).clone();
+        forked.settings.folder_id = Some(rand::random());
+        catalog.replace(forked).await?;
     }
     Ok(())
 }
@@ -60,6 +80,11 @@ fn forked(
         forked.uid = StreamUid(rand::random());
         forked.data_keys.clear();
         if let Some(key_id) = stream.master_key() {
+            ensure!(
+                has_newest_key(&stream.name, &origin, keys),
+                "it is encrypted under another master key {key_id}; set --encryption-key-file to the earlier key file, or give the \
+                 stream up by deleting its file in catalog/"
+            );
             streams_api::set_master_key(&mut forked, keys, key_id, None)?;
         }
     } else {

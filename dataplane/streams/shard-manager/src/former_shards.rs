@@ -6,7 +6,8 @@ use std::time::Duration;
 use model::{Clock, ShardId, StreamUid};
 use tier::Folder;
 
-use crate::tiers::{retry, shard_folder};
+use crate::folders::shard_folder;
+use crate::retry::retry;
 use crate::uploaded_shard::UploadedShard;
 
 /// The pause before objects that had to stay are looked at again.

@@ -5,6 +5,7 @@
 
 mod directories;
 mod engine;
+mod folders;
 mod fork;
 mod former_shards;
 mod former_streams;
@@ -18,13 +19,14 @@ mod reconciler;
 mod restore;
 mod restore_source;
 mod retention_clock;
+mod retry;
 mod table_backup;
 mod tiers;
 mod uploaded_shard;
 
 pub use directories::{shard_directory, stream_directory};
 pub use engine::{EngineSettings, log_options, start_engine};
-pub use fork::{ForkedUid, fork_streams};
+pub use fork::{ForkedUid, fork_streams, fork_tables};
 pub use former_streams::keep_former_stream;
 pub use manager::ShardManager;
 pub use node::{Node, NodeOptions, Placements};

@@ -22,11 +22,12 @@ use shard_log::{FirstHead, OpenMode};
 use table_store::TableBackup;
 
 use crate::directories::{shard_directory, stream_directory};
+use crate::folders::StreamFolders;
 use crate::former_streams;
 use crate::keyring::{has_newest_key, keyring, keyring_of_restored};
 use crate::restore::{self, RestorePlan};
 use crate::table_backup::{self, TableBackups};
-use crate::tiers::{StreamFolders, Tiers};
+use crate::tiers::Tiers;
 use crate::uploaded_shard::UploadedShard;
 
 const NO_BUCKET: &str = "the stream has no bucket; set tieredStorage";
@@ -171,15 +172,26 @@ impl ShardManager {
             if stream.shards.shards().last().is_some_and(|newest| shards.contains(&newest.id)) {
                 self.tiers()?.store_root_now(stream).await?;
             }
-            let handles = shards
-                .iter()
-                .filter_map(|shard| self.get(ShardKey { stream: stream.uid, shard: *shard }));
-            join_all(handles.map(flush_before_deletion))
-                .await
-                .into_iter()
-                .collect::<anyhow::Result<()>>()
+            let flushes = shards.iter().map(|shard| self.flush_before_deletion(stream, *shard));
+            join_all(flushes).await.into_iter().collect::<anyhow::Result<()>>()
         };
         upload.await.context("a stream with Retain stays DELETING until its records are uploaded, or its tieredStorage gets enabled false")
+    }
+
+    /// A log that does not open has nothing to upload. A follower waits for its leader, which needs a majority to commit an
+    /// upload. It asks the bucket, because the other replicas may be removed already.
+    async fn flush_before_deletion(&self, stream: &Stream, shard: ShardId) -> anyhow::Result<()> {
+        let Some(handle) = self.get(ShardKey { stream: stream.uid, shard }) else { return Ok(()) };
+        match handle.flush().await {
+            Err(error @ ReadError::Unavailable(Unavailable::Bucket(_))) => Err(error.into()),
+            Err(ReadError::Unavailable(Unavailable::NotLeader)) => {
+                let progress = handle.progress();
+                let tip = (progress.commit_end, progress.tip_timestamp);
+                let is_done = self.tiers()?.has_uploaded(stream, shard, tip).await?;
+                is_done.then_some(()).context("no leader has uploaded all records yet")
+            }
+            _ => Ok(()),
+        }
     }
 
     pub(crate) fn keys(&self) -> &MasterKeys {
@@ -393,19 +405,5 @@ impl ShardManager {
             is_superseded,
             ..options
         }
-    }
-}
-
-/// A log that does not open has nothing to upload. A follower waits for its leader, which needs a majority to commit an upload.
-async fn flush_before_deletion(shard: ShardHandle) -> anyhow::Result<()> {
-    match shard.flush().await {
-        Err(error @ ReadError::Unavailable(Unavailable::Bucket(_))) => Err(error.into()),
-        Err(ReadError::Unavailable(Unavailable::NotLeader)) => {
-            let progress = shard.progress();
-            let is_done =
-                progress.leader.is_none() || progress.commit_end <= progress.machine.uploaded_end();
-            is_done.then_some(()).context("the leader has not uploaded all records yet")
-        }
-        _ => Ok(()),
     }
 }

@@ -142,7 +142,9 @@ impl Node {
         self.0.removed.lock().await.extract_if(is_gone).for_each(|uid| manager.forget(uid));
         for (stream, placed) in streams {
             let guard = self.0.opening.lock().await;
-            let is_deleted = stream.phase == Phase::Deleting && !stream.placements.is_empty();
+            let is_deleted = stream.phase == Phase::Deleting
+                && !stream.placements.is_empty()
+                && !manager.uploads_before_deletion(&stream);
             if is_deleted || self.0.removed.lock().await.contains(&stream.uid) {
                 continue;
             }

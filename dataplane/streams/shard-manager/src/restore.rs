@@ -19,9 +19,9 @@ use model::{Boundaries, Offset, Shard, ShardId, ShardMap, ShardState, StreamUid,
 use resource_rules::names::ABANDON_SHARDS;
 use resources::StreamOrigin;
 
+use crate::folders::StreamFolders;
 use crate::keyring::has_newest_key;
 use crate::restore_source::{NAMED_MAX, READS_MAX, find};
-use crate::tiers::StreamFolders;
 use crate::uploaded_shard::UploadedShard;
 
 /// The state with which a restored stream begins.

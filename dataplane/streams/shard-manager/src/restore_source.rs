@@ -14,7 +14,7 @@ use resources::StreamOrigin;
 use shard::StateMachine;
 use tier::Folder;
 
-use crate::tiers::{StreamFolders, shard_folder};
+use crate::folders::{StreamFolders, shard_folder};
 
 /// The most folders or shards that an error names.
 pub(crate) const NAMED_MAX: usize = 10;
@@ -48,9 +48,11 @@ impl Candidate {
         Some(self.stream.shards.shards().iter().find(|it| origin.next_shard <= it.id.0)?.created)
     }
 
-    /// True if this stream began after the original had ended, or is the original and got records after the copy had ended.
+    /// True if this stream began after the original had ended and has records that are as new, or if it is the original and
+    /// got records after the copy had ended.
     fn replaces(&self, other: &Candidate) -> bool {
         self.forked_from(other).is_some_and(|began| other.last_seen < began)
+            && other.newest_record <= self.newest_record
             || other.forked_from(self).is_some() && other.last_seen < self.newest_record
     }
 }

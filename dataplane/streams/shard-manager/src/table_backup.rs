@@ -17,10 +17,12 @@ use shard::{ShardKey, Shards};
 use table_store::{TableBackup, TableError};
 use tier::{Folder, RootWriter};
 
+use crate::folders::StreamFolders;
 use crate::keyring::keyring;
 use crate::restore::{self, RestorePlan};
 use crate::restore_source;
-use crate::tiers::{RETRY_PAUSE_MAX, RETRY_PAUSE_MIN, StreamFolders, Task, Tiers};
+use crate::retry::{RETRY_PAUSE_MAX, RETRY_PAUSE_MIN};
+use crate::tiers::{Task, Tiers};
 
 const ENCRYPTION_CONTEXT: &[u8] = b"lease table";
 /// The interval at which a replica checks whether it has become the leader.

@@ -11,21 +11,20 @@ use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
 use catalog::{DataKey, Phase, Stream};
-use model::{Clock, ShardId, StreamUid, UnixMillis};
+use model::{Clock, Offset, ShardId, StreamUid, UnixMillis};
 use resource_rules::delivery::Bucket;
 use resource_rules::tiered_storage::{StreamFields, TierSettings};
-use resources::StreamOrigin;
 use resources::tiered_storage::TieredStorage;
 use shard::{Retention, TierOptions};
-use tier::{Folder, RootVersion, RootWriter, SharedBucket, TierError, Tiering};
+use tier::{Folder, RootVersion, RootWriter, SharedBucket, Tiering};
 use tokio::task::JoinHandle;
 
+use crate::folders::{StreamFolders, shard_folder};
 use crate::former_shards::FormerShards;
 use crate::restore::describe;
+use crate::retry::retry;
 use crate::uploaded_shard::UploadedShard;
 
-pub(crate) const RETRY_PAUSE_MIN: Duration = Duration::from_secs(1);
-pub(crate) const RETRY_PAUSE_MAX: Duration = Duration::from_secs(30);
 const TABLES_FOLDER: &str = "lease-tables/";
 
 pub type OpenBucket = Box<dyn Fn(&Bucket) -> Box<dyn tier::Bucket> + Send + Sync>;
@@ -38,12 +37,6 @@ pub struct Tiers {
     buckets: Mutex<Vec<(Bucket, Weak<SharedBucket>)>>,
     deletions: Mutex<HashMap<StreamUid, Task<FormerShards>>>,
     roots: Mutex<HashMap<StreamUid, Task<Root>>>,
-}
-
-/// The folders of all streams with the same bucket and prefix.
-pub(crate) struct StreamFolders {
-    bucket: Arc<SharedBucket>,
-    prefix: String,
 }
 
 /// The folder of a stream, and the content of its root.
@@ -94,7 +87,7 @@ impl Tiers {
         let mut settings = TierSettings::resolve(fields, default)?;
         settings.location.prefix.extend(table.map(|_| TABLES_FOLDER));
         let name = table.map_or(stream.name.as_str(), |table| &table.name);
-        let path = settings.location.folder(name, stream.uid.0);
+        let path = settings.location.folder(name, stream.settings.folder_id.unwrap_or(stream.uid.0));
         let folder = Folder::new(self.bucket(&settings.location.bucket), &path);
         Some((settings, folder))
     }
@@ -132,9 +125,47 @@ impl Tiers {
         else {
             return Ok(None);
         };
-        let mut all = vec![options.restored.map_or(options.folder, |(_, own)| own)];
+        let mut all = vec![options.root_folder().clone()];
         all.extend(folders.of_shard(&stream.origins, shard));
         UploadedShard::read(&all, self.horizon(stream)).await.map(Some)
+    }
+
+    /// Returns the offset up to which the bucket has all records of `uploaded` from `from` on.
+    ///
+    /// # Errors
+    /// The bucket has failed.
+    pub async fn intact_end(
+        &self,
+        stream: &Stream,
+        shard: ShardId,
+        uploaded: &UploadedShard,
+        from: Offset,
+    ) -> anyhow::Result<Offset> {
+        let (Some(options), Some(manifest)) =
+            (self.options(stream, shard), uploaded.machine.manifest())
+        else {
+            return Ok(from);
+        };
+        let found =
+            options.folder.verify(manifest, from..manifest.end(), self.horizon(stream)).await?;
+        Ok(uploaded
+            .missing
+            .iter()
+            .filter(|it| from < it.end)
+            .map(|it| it.start)
+            .fold(found.end, Offset::min))
+    }
+
+    /// Returns true if the root of a shard has its records before `end`, or if the newest of them has expired.
+    pub(crate) async fn has_uploaded(
+        &self,
+        stream: &Stream,
+        shard: ShardId,
+        (end, newest): (Offset, UnixMillis),
+    ) -> anyhow::Result<bool> {
+        let Some(options) = self.options(stream, shard) else { return Ok(false) };
+        let (uploaded_end, _) = options.root_folder().root_version().await?.unwrap_or_default();
+        Ok(end.0 <= uploaded_end || newest < self.horizon(stream))
     }
 
     /// The time before which the records of a stream have expired.
@@ -235,41 +266,6 @@ impl Tiers {
     }
 }
 
-impl StreamFolders {
-    /// `name` is as in `NAME-UID`.
-    pub(crate) fn of(&self, name: &str) -> Folder {
-        Folder::new(Arc::clone(&self.bucket), &format!("{}{name}", self.prefix))
-    }
-
-    /// The folders of a shard in the earlier streams that have run it, the newest first.
-    pub(crate) fn of_shard(&self, origins: &[StreamOrigin], shard: ShardId) -> Vec<Folder> {
-        let origins = origins.iter().rev().filter(|it| shard.0 < it.next_shard);
-        origins.map(|it| shard_folder(&self.of(&it.folder), shard)).collect()
-    }
-
-    pub(crate) async fn names(&self) -> Result<Vec<String>, TierError> {
-        let (path, start) = self.prefix.rsplit_once('/').unwrap_or(("", &self.prefix));
-        let all = Folder::new(Arc::clone(&self.bucket), path).subfolders().await?;
-        Ok(all.iter().filter_map(|name| name.strip_prefix(start).map(str::to_owned)).collect())
-    }
-}
-
-/// Repeats a step until it succeeds.
-pub(crate) async fn retry<T, F: Future<Output = anyhow::Result<T>>>(
-    failure: &str,
-    step: impl Fn() -> F,
-) -> T {
-    let mut pause = RETRY_PAUSE_MIN;
-    loop {
-        match step().await {
-            Ok(result) => return result,
-            Err(error) => tracing::warn!("{failure}: {error:#}"),
-        }
-        tokio::time::sleep(pause).await;
-        pause = (pause * 2).min(RETRY_PAUSE_MAX);
-    }
-}
-
 fn retention(stream: &Stream) -> Duration {
     Duration::from_hours(stream.settings.retention_hours.into())
 }
@@ -280,8 +276,4 @@ fn root_version(stream: &Stream) -> RootVersion {
 
 async fn write_root((folder, content): Root, version: RootVersion) -> anyhow::Result<()> {
     Ok(RootWriter::new(&folder).write(version, content.into()).await?)
-}
-
-pub(crate) fn shard_folder(stream: &Folder, shard: ShardId) -> Folder {
-    stream.subfolder(&format!("{:08}", shard.0))
 }

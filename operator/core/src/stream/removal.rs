@@ -11,7 +11,7 @@
 //! new stream took over the StatefulSet too early, its pods would write to volumes that are about
 //! to disappear.
 
-use model::{ShardId, ShardState, UnixMillis};
+use model::{Shard, ShardId, ShardState, UnixMillis};
 use resource_rules::tiered_storage::TierSettings;
 use resource_rules::{Topology, names};
 use resources::conditions::{ConditionState, reasons, types};
@@ -122,7 +122,11 @@ fn remaining_objects(
     let requests: Vec<_> = topology.pods.keys().filter_map(request).collect();
     let is_removed =
         |it: &ShardRequest| observed.replies.get(&it.shard) == Some(&PodReply::Removed);
-    (requests.is_empty() || !requests.iter().all(is_removed)).then_some(requests)
+    // But only the pods of a shard can upload its records.
+    let lacks_pod = |it: &Shard| it.state != ShardState::Pending && request(&it.id).is_none();
+    let waits = requests.is_empty()
+        || tier.retains_objects && topology.shards.shards().iter().any(lacks_pod);
+    (waits || !requests.iter().all(is_removed)).then_some(requests)
 }
 
 fn remaining_work(

@@ -76,6 +76,20 @@ fn retained_objects_get_the_last_records_before_the_pods_go() {
 }
 
 #[test]
+fn retained_objects_wait_for_a_pod_that_is_away() {
+    let spec = format!(
+        "{{shardCount: 2, shardsPerPod: 1, tieredStorage: {{{BUCKET}, deletionPolicy: Retain}}}}"
+    );
+    let mut cluster = Cluster::new(serde_yaml::from_str(&spec).unwrap());
+    cluster.settle();
+    cluster.away = ["clicks-stream-1".to_owned()].into();
+    cluster.delete();
+    assert!((0..3).all(|_| cluster.reconcile().removal.is_none()));
+    cluster.away.clear();
+    assert!((0..3).any(|_| cluster.reconcile().removal.is_some()));
+}
+
+#[test]
 fn retained_objects_need_no_pod_without_uploads() {
     let mut cluster = tiered(&format!("{BUCKET}, deletionPolicy: Retain, enabled: false"));
     cluster.delete();

@@ -6,7 +6,7 @@ use aws_protocol::shapes::shapes;
 use aws_protocol::{ApiError, ErrorCode};
 use aws_service::{Body, Permission};
 use resource_catalog::Application;
-use resources::analytics_app::FlinkSnapshot;
+use resources::analytics_app::{FlinkSnapshot, SqlSnapshot};
 use serde_json::{Value, json};
 
 use super::{check_request, snapshots};
@@ -36,7 +36,8 @@ pub(crate) async fn run(
     request: Request,
 ) -> Result<Body<Value>, ApiError> {
     let name = request.SnapshotName.unwrap_or_default();
-    if snapshots::all(service, &application).iter().any(|snapshot| snapshot.name == name) {
+    let all = snapshots::all(service, &application);
+    if all.iter().any(|snapshot| snapshot.name == name) {
         let message = format!("Application {} already has a snapshot {name}.", application.name);
         return Err(ApiError::new(ErrorCode::ResourceInUseException, message));
     }
@@ -45,7 +46,10 @@ pub(crate) async fn run(
         return Err(ApiError::new(ErrorCode::InvalidApplicationConfigurationException, message));
     }
     let flink = service.flink_state(&application);
-    let named = flink.snapshots.iter().filter(|snapshot| snapshot.is_named()).count();
+    let named = match application.spec.flink_program() {
+        Some(_) => flink.snapshots.iter().filter(|snapshot| snapshot.is_named()).count(),
+        None => all.iter().filter(|it| !it.name.starts_with(SqlSnapshot::PERIODIC_PREFIX)).count(),
+    };
     if FlinkSnapshot::NAMED_MAX <= named {
         let message =
             format!("Application {} has {named} named snapshots; delete some.", application.name);

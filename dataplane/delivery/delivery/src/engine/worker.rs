@@ -161,11 +161,13 @@ impl Worker {
         let mut window = Window::new(&self.pipeline, Arc::clone(&self.status), id);
         let ended = self.gather(&mut window, &mut until).await?;
         let end = self.reader.cursor.next();
-        if until.stored.is_some_and(|stored| end < stored) {
+        let is_finished = matches!(ended, Some(WorkerEnd::Finished));
+        // A restored shard can end before its stored window does. Its objects have new names.
+        if until.stored.is_some_and(|stored| end < stored) && !is_finished {
             // A shorter window would not replace all objects that were delivered before the restart.
             return Err(ended.unwrap_or(WorkerEnd::Stopped));
         }
-        if start < end || matches!(ended, Some(WorkerEnd::Finished)) {
+        if start < end || is_finished {
             if until.stored != Some(end) {
                 self.reader.extend_window(end, version).await?;
             }

@@ -85,7 +85,10 @@ impl<S: Storage> Worker<S> {
         // Other replicas may have trimmed the records that this one would drop from the manifest.
         let can_upload = self.options.upload_interval.is_some() && !self.is_replica();
         let is_current = || self.reader().is_ok_and(|it| it.start_offset() <= records.start);
-        if let Some(end) = found.replaceable.filter(|_| can_upload && is_current()) {
+        // The oldest object can begin with records that have left the disk. They are given up only when it is full.
+        let is_full = *self.shard.disk_reserve.subscribe().borrow();
+        let replaceable = if is_full { Some(found.end) } else { found.replaceable };
+        if let Some(end) = replaceable.filter(|_| can_upload && is_current()) {
             self.compare_root().await?;
             let (folder, manifest) = (self.options.folder.clone(), self.shard.manifest());
             self.commit(tiering.spawn(async move { folder.rewind(&manifest, end).await }).await?)
@@ -93,6 +96,12 @@ impl<S: Storage> Worker<S> {
             tracing::warn!(
                 "uploading the records from offset {end} on again from the disk: {fault}"
             );
+            if end < records.start {
+                tracing::error!(
+                    "the records with the offsets {end} to {} are lost: {fault}",
+                    records.start.0 - 1
+                );
+            }
             if end == found.end {
                 return Ok(());
             }

@@ -54,6 +54,8 @@ struct StreamFile {
     tiered_storage: Option<TieredStorage>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     restore_from: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    folder_id: Option<u64>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     origins: Vec<StreamOrigin>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -211,6 +213,7 @@ fn encode(stream: &Stream) -> Vec<u8> {
         retention_bytes_per_shard: stream.settings.retention_bytes_per_shard,
         tiered_storage: stream.settings.tiered_storage.as_deref().cloned(),
         restore_from: stream.settings.restore_from.clone(),
+        folder_id: stream.settings.folder_id,
         origins: stream.origins.clone(),
         table: stream.settings.table.as_deref().cloned(),
         retains_data: stream.settings.retains_data,
@@ -268,6 +271,7 @@ fn decode(bytes: &[u8]) -> Result<Stream, String> {
             tiered_storage: file.tiered_storage.map(Arc::new),
             restore_from: file.restore_from,
             abandoned_shards: Vec::new(),
+            folder_id: file.folder_id,
             retains_data: file.retains_data,
             is_hidden: false,
             table: file.table.map(Arc::new),

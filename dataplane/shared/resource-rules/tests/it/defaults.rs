@@ -36,8 +36,9 @@ const WITHOUT_EFFECT: &[&str] = &[
 const EXCEPTIONS: &[&str] = &[
     // The field has a jq program, but the description names its assumed result.
     "destination.iceberg.routing.operation",
-    // A manifest without this field keeps the strategy that the AWS API has set.
+    // A manifest without these fields keeps what the AWS API has set.
     "recordDistributionStrategy",
+    "retentionPeriodHours",
 ];
 
 /// A possible field of an object in a spec.
@@ -224,5 +225,5 @@ fn documented_defaults_of_streams_are_applied() {
     let mut documented = Documented::default();
     let parse = |spec| validate(&Stream::new("clicks", serde_json::from_value(spec).unwrap()));
     check(&schema, &spec, parse, &mut documented);
-    assert!(documented.effective.contains("retentionPeriodHours"), "{:?}", documented.effective);
+    assert!(documented.effective.contains("maxRecordSizeKiB"), "{:?}", documented.effective);
 }
