@@ -643,7 +643,7 @@ spec:
                 properties:
                   countMax:
                     description: |-
-                      The number of snapshots to keep. The oldest is deleted first. With runtime Flink, snapshots
+                      The number of snapshots to keep. The oldest is deleted first. Snapshots
                       that take has named do not count, and stay. 10 when not set.
                     format: uint32
                     maximum: 1000.0

@@ -87,7 +87,8 @@ impl Tiers {
         let mut settings = TierSettings::resolve(fields, default)?;
         settings.location.prefix.extend(table.map(|_| TABLES_FOLDER));
         let name = table.map_or(stream.name.as_str(), |table| &table.name);
-        let path = settings.location.folder(name, stream.settings.folder_id.unwrap_or(stream.uid.0));
+        let path =
+            settings.location.folder(name, stream.settings.folder_id.unwrap_or(stream.uid.0));
         let folder = Folder::new(self.bucket(&settings.location.bucket), &path);
         Some((settings, folder))
     }

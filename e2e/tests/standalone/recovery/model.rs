@@ -380,7 +380,7 @@ impl World {
 
     fn repair(&mut self) {
         let printed = self.run_offline("repair --yes");
-        println!("{printed}");
+        eprintln!("{printed}");
         let lost = [ranges(&printed, "lost"), ranges(&printed, "perhaps lost")].concat();
         for record in self.current.records.values_mut().filter(|it| !it.is_uploaded) {
             let number = record.number.as_ref().unwrap();
@@ -492,7 +492,7 @@ impl World {
         self.wait_for_deliveries();
         self.stop();
         for other in std::mem::take(&mut self.others) {
-            println!("checking the directory {}", other.directory);
+            eprintln!("checking the directory {}", other.directory);
             self.current = other;
             self.start();
             self.check();
@@ -521,7 +521,7 @@ fn run_sequence(seed: u32) {
     let mut world = World::new(random);
     world.check();
     for action in actions {
-        println!("sequence {seed}: {action:?} in the directory {}", world.current.directory);
+        eprintln!("sequence {seed}: {action:?} in the directory {}", world.current.directory);
         world.perform(action);
         world.check();
     }
