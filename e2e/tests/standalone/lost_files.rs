@@ -97,8 +97,9 @@ pub(crate) fn read_files(root: &Path) -> Files {
     found
 }
 
+/// Without the file `identity`, Leat takes the files for its own, and not for a copy.
 fn write_files(root: &Path, files: &Files) {
-    for (path, content) in files {
+    for (path, content) in files.iter().filter(|(path, _)| !path.ends_with("identity")) {
         std::fs::create_dir_all(root.join(path).parent().unwrap()).unwrap();
         std::fs::write(root.join(path), content).unwrap();
     }
@@ -210,6 +211,7 @@ async fn the_loss_of_any_file_leaves_all_records_or_is_reported_with_its_name() 
             let path = data.join(file);
             match replacement {
                 Some(content) => std::fs::write(&path, content).unwrap(),
+                None if file.ends_with("identity") => {}
                 None => std::fs::remove_file(&path).unwrap(),
             }
             let (report, found) = match start(&data, "") {

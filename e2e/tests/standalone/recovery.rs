@@ -9,15 +9,18 @@ use std::time::Duration;
 
 use e2e::cluster::wait;
 use e2e::{Leat, Start};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::clients::rust_sdk;
 use crate::commands::{resource, run, run_offline};
 use crate::directory::{files_in, wait_for_lines};
 use crate::repair::{damage_block, segments};
-use crate::restore::{Site, apply, check_waits, delivery, numbers, put, records, stream};
+use crate::restore::{
+    Site, apply, call_table, check_waits, delivery, numbers, put, records, stream,
+};
 
 const WAIT_MAX: Duration = Duration::from_secs(60);
+const KEY_FILE: &str = "alias/aws/kinesis AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=\n";
 /// An upload interval that no test reaches.
 const NEVER: u32 = 3_600;
 
@@ -106,6 +109,7 @@ fn an_earlier_state_that_is_copied_over_its_directory_is_a_backup_and_needs_its_
     copy(&site, "saved/.", "data");
 
     let other_keys = site.path("other.keys");
+    fs::write(&other_keys, KEY_FILE).unwrap();
     let start = Start::on(&site.path("data"))
         .with(&["--encryption-key-file", other_keys.to_str().unwrap()]);
     let error = Leat::start(&start).err().unwrap().to_string();
@@ -126,7 +130,7 @@ fn a_lease_table_in_a_copy_has_its_own_folder() {
     copy(&site, "data", "copy");
     let leat = site.start("copy", "copy");
     site.wait_for_keys(|keys| keys.iter().filter(|key| key.ends_with(".root")).count() == 2);
-    run(&leat, "delete leasetable orders --yes", "").unwrap();
+    call_table(&leat, "DeleteTable", json!({}));
     site.wait_for_keys(|keys| keys == original);
 }
 
@@ -139,7 +143,8 @@ fn a_look_at_an_old_backup_does_not_make_it_the_stream_to_restore() {
     put(&leat, 0..10);
     leat.stop().unwrap();
     let backup = site.start("backup", "backup");
-    site.wait_for_keys(|keys| keys.iter().filter(|key| key.ends_with(".root")).count() == 5);
+    // Those of both streams, of the first shard in each, of its children, and of their merge.
+    site.wait_for_keys(|keys| keys.iter().filter(|key| key.ends_with(".root")).count() == 7);
     backup.stop().unwrap();
     check_waits(&site.start("new", "data"), &stream(NEVER, "restoreFrom: clicks"), "name a folder");
 }

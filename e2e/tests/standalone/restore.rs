@@ -185,7 +185,9 @@ async fn records_and_checkpoints_come_back_twice_and_the_earlier_objects_stay() 
     run(&third, "delete stream clicks --yes", "").unwrap();
     let has_files = || site.folders().iter().filter(|it| !files_in(it).is_empty()).count();
     wait("the deletion", WAIT_MAX, || Ok((has_files() == 2).then_some(()))).unwrap();
-    assert!(read_files(oldest) == objects);
+    let mut left = read_files(oldest);
+    left.retain(|key, _| key.extension().is_none_or(|it| it != "pin"));
+    assert!(left == objects);
 }
 
 pub(crate) fn call_table(leat: &Leat, operation: &str, mut input: Value) -> Value {

@@ -18,7 +18,7 @@ use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use serde_json::{Value, json};
 
-use super::{WAIT_MAX, copy, delete};
+use super::{KEY_FILE, WAIT_MAX, copy, delete};
 use crate::commands::{command, finish, resource, run};
 use crate::directory::files_in;
 use crate::lost_files::read_files;
@@ -117,6 +117,7 @@ impl World {
     fn new(mut random: StdRng) -> World {
         let (site, retains) = (Site::new(), random.random());
         fs::create_dir(site.path("files")).unwrap();
+        fs::write(site.path("keys"), KEY_FILE).unwrap();
         let current = History { directory: "0".to_owned(), ..History::default() };
         let (others, numbers, delivered) = Default::default();
         let mut world = World {
