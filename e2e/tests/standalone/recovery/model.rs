@@ -18,7 +18,7 @@ use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use serde_json::{Value, json};
 
-use super::{KEY_FILE, WAIT_MAX, copy, delete};
+use super::{KEY_FILE, WAIT_MAX, copy, delete, objects};
 use crate::commands::{command, finish, resource, run};
 use crate::directory::files_in;
 use crate::lost_files::read_files;
@@ -47,11 +47,12 @@ enum Action {
     RestoreAfterKill,
     DamageFile,
     LoseShard,
-    DamageJournal,
+    LoseJournal,
+    LoseObject,
     DeleteAndCreate,
 }
 
-const ACTIONS: [Action; 19] = {
+const ACTIONS: [Action; 20] = {
     use Action::*;
     [
         Reshard,
@@ -71,7 +72,8 @@ const ACTIONS: [Action; 19] = {
         RestoreAfterKill,
         DamageFile,
         LoseShard,
-        DamageJournal,
+        LoseJournal,
+        LoseObject,
         DeleteAndCreate,
     ]
 };
@@ -185,12 +187,13 @@ impl World {
                 fs::remove_dir_all(shards.choose(&mut self.random).unwrap()).unwrap();
                 self.repair();
             }
-            Action::DamageJournal => {
+            Action::LoseJournal => {
                 self.kill();
                 fs::remove_dir_all(self.data().join("journal")).unwrap();
                 self.current.items.retain(|_, is_in_journal| !*is_in_journal);
                 self.repair();
             }
+            Action::LoseObject => self.lose_object(),
             Action::DeleteAndCreate => self.delete_and_create(),
         }
         if self.leat.is_none() {
@@ -364,6 +367,20 @@ impl World {
         self.create_others();
     }
 
+    /// The bucket loses an object whose records are about to leave the disk.
+    fn lose_object(&mut self) {
+        self.stop();
+        let before = objects(&self.site, "pack");
+        self.start();
+        self.write();
+        self.stop();
+        let lost = objects(&self.site, "pack").into_iter().find(|it| !before.contains(it)).unwrap();
+        fs::remove_file(&lost).unwrap();
+        self.hour += 7;
+        self.start();
+        wait("the object to come back", WAIT_MAX, || Ok(lost.exists().then_some(()))).unwrap();
+    }
+
     /// Removes one of these files, cuts it, or changes a bit of what was written to it.
     fn damage(&mut self, mut files: Vec<PathBuf>) {
         files.sort();
@@ -452,9 +469,10 @@ impl World {
     }
 
     fn check_deliveries(&mut self) {
-        let read = |file: PathBuf| (file.clone(), fs::read_to_string(file).unwrap());
+        let files = files_in(&self.site.path("files/lake")).into_iter();
+        let complete = files.filter(|it| !it.parent().unwrap().ends_with(".leat-uploads"));
         let now =
-            BTreeMap::from_iter(files_in(&self.site.path("files/lake")).into_iter().map(read));
+            BTreeMap::from_iter(complete.map(|it| (it.clone(), fs::read_to_string(it).unwrap())));
         for (file, before) in &self.delivered {
             assert!(
                 now.get(file).is_some_and(|it| it.starts_with(before)),
@@ -536,7 +554,7 @@ fn no_sequence_of_actions_loses_a_record_in_silence() {
     }
     std::thread::scope(|scope| {
         for first in 0..THREADS {
-            let seeds = (first..e2e::repetitions(THREADS, 200)).step_by(THREADS as usize);
+            let seeds = (first..e2e::repetitions(THREADS, 500)).step_by(THREADS as usize);
             let thread = std::thread::Builder::new()
                 .name(format!("sequences {first}, {}, ...", first + THREADS));
             thread.spawn_scoped(scope, || seeds.for_each(run_sequence)).unwrap();

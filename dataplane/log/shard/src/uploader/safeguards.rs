@@ -41,13 +41,10 @@ impl<S: Storage> Worker<S> {
         self.shard.progress.borrow().machine.members().is_some()
     }
 
-    /// Checks the bucket whenever the actor wants to trim. A restored shard also checks at once, because its earlier stream
-    /// may be gone with its objects.
+    /// Checks the bucket at once, because it may have changed while the shard was stopped, and whenever the actor wants to trim.
     pub(super) async fn verify_all(&self) {
         let (mut requests, mut pause) = (self.shard.tier.unverified.subscribe(), RETRY_PAUSE_MIN);
-        if self.options.restored.is_some()
-            && let Ok(reader) = self.reader()
-        {
+        if let Ok(reader) = self.reader() {
             let (local, manifest) = (reader.start_offset(), self.shard.manifest());
             if local < manifest.end() {
                 self.shard.tier.unverified.send_replace((local..manifest.end(), manifest));
