@@ -120,6 +120,21 @@ fn an_earlier_state_that_is_copied_over_its_directory_is_a_backup_and_needs_its_
     leat.stop().unwrap();
 }
 
+#[tokio::test]
+async fn an_iterator_of_the_original_has_expired_in_a_copy() {
+    let site = Site::new();
+    let leat = site.start("data", "data");
+    apply(&leat, &resource("Stream", "clicks", "{}"));
+    let start = rust_sdk(&leat.endpoint()).get_shard_iterator().stream_name("clicks");
+    let start = start.shard_id("shardId-000000000000").shard_iterator_type("LATEST".into());
+    let iterator = start.send().await.unwrap().shard_iterator;
+    leat.stop().unwrap();
+    copy(&site, "data", "copy");
+    let leat = site.start("copy", "copy");
+    let read = rust_sdk(&leat.endpoint()).get_records().set_shard_iterator(iterator).send().await;
+    assert!(read.unwrap_err().into_service_error().is_expired_iterator_exception());
+}
+
 #[test]
 fn a_lease_table_in_a_copy_has_its_own_folder() {
     let site = Site::with_default_bucket();

@@ -245,6 +245,14 @@ pub(super) async fn apply(
         Some(format!("stream/{} stays CREATING: {}", it.name, restore_errors.get(&it)?))
     };
     warnings.extend(current().filter_map(failure));
+    for stream in current().filter(|it| it.settings.restore_from.is_some()) {
+        let origin = stream.origins.iter().rfind(|it| it.version_on_volumes.is_none());
+        lines.extend(
+            origin.map(|it| {
+                format!("stream/{} is restored from the folder {}", stream.name, it.folder)
+            }),
+        );
+    }
     Ok(())
 }
 

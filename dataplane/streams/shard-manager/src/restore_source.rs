@@ -96,6 +96,13 @@ pub(crate) async fn find(
     let current =
         Vec::from_iter(found.iter().filter(|it| !found.iter().any(|other| other.replaces(it))));
     if let [only] = current[..] {
+        for other in found.iter().filter(|it| it.folder != only.folder) {
+            tracing::warn!(
+                "restoring {}, which got records last; {} is another history of {wanted}, which restoreFrom can name instead",
+                only.folder,
+                other.folder
+            );
+        }
         return Ok((only.folder.clone(), only.stream.clone()));
     }
     if !found.is_empty() {

@@ -411,7 +411,10 @@ impl World {
         let lines = Vec::from_iter(
             (0..self.random.random_range(1..8)).map(|_| format!("{kind}-{}", self.next_name())),
         );
-        run(self.leat(), "put clicks", &lines.join("\n")).unwrap();
+        // Only full segments leave the disk.
+        let padding = " ".repeat(if self.random.random_ratio(1, 3) { 150_000 } else { 0 });
+        let input = String::from_iter(lines.iter().map(|line| format!("{line}{padding}\n")));
+        run(self.leat(), "put clicks", &input).unwrap();
         let record =
             Record { number: None, hour: self.hour, is_uploaded: false, may_be_lost: false };
         self.current.records.extend(lines.into_iter().map(|line| (line, record.clone())));
@@ -433,8 +436,8 @@ impl World {
         let mut found = BTreeSet::new();
         for line in run(self.leat(), "tail clicks --no-follow --json", "").unwrap().lines() {
             let read: Value = serde_json::from_str(line).unwrap();
-            let [data, number] =
-                ["data", "sequenceNumber"].map(|it| read[it].as_str().unwrap().to_owned());
+            let [data, number] = ["data", "sequenceNumber"]
+                .map(|it| read[it].as_str().unwrap().trim_end().to_owned());
             assert_eq!(
                 *self.numbers.entry(number.clone()).or_insert(data.clone()),
                 data,
@@ -486,7 +489,8 @@ impl World {
     fn wait_for_deliveries(&mut self) {
         let has_all = || {
             self.check_deliveries();
-            let lines = BTreeSet::from_iter(self.delivered.values().flat_map(|it| it.lines()));
+            let lines =
+                BTreeSet::from_iter(self.delivered.values().flat_map(|it| it.split_whitespace()));
             let counts =
                 self.current.records.iter().filter(|(_, it)| self.hour < it.hour + RETENTION_HOURS);
             let missing = Vec::from_iter(

@@ -121,6 +121,14 @@ pub(crate) fn find_shard(
     let missing = || no_such_shard(iterator.shard, &iterator.stream, service.identity());
     let stream = service.check_serving(stream).map_err(|_| missing())?;
     let shard = stream.shards.get(iterator.shard).ok_or_else(missing)?.clone();
+    if stream.origins.iter().any(|origin| origin.uid() == Some(iterator.uid.0))
+        && stream.uid != iterator.uid
+    {
+        // Consumers answer this error with a new iterator from their last sequence number.
+        let message =
+            "Iterator expired. The stream has been restored since the iterator was created.";
+        return Err(ApiError::new(ErrorCode::ExpiredIteratorException, message));
+    }
     if stream.uid != iterator.uid {
         // A new iterator can belong to a stream that another process has just created with the same name.
         if stream.created <= iterator.issued {
