@@ -351,7 +351,6 @@ pub(crate) struct PodArgs {
     pub(crate) tiered_storage: Option<TieredStorage>,
 }
 
-#[cfg(feature = "kubernetes")]
 impl StandaloneArgs {
     pub(crate) fn bucket_options(&self) -> anyhow::Result<BucketOptions> {
         let optional = |path: &Option<PathBuf>| path.as_ref().map(absolute).transpose();
@@ -365,6 +364,7 @@ impl StandaloneArgs {
     }
 }
 
+#[cfg(feature = "kubernetes")]
 impl PodArgs {
     pub(crate) fn default_tier(&self) -> Option<TieredStorage> {
         Some(tiered_storage::for_namespace(self.tiered_storage.clone()?, &self.namespace))

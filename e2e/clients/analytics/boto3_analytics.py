@@ -230,7 +230,7 @@ def snapshots() -> None:
     # Named snapshots do not count against countMax.
     for number in range(10):
         analytics.create_application_snapshot(ApplicationName=name, SnapshotName=f"later-{number}")
-        wait("a later snapshot", lambda: listed()[-1][1] == "READY")
+        wait("a later snapshot", lambda: all(status == "READY" for _, status in listed()))
     assert len(listed()) == 11
 
 
