@@ -4,7 +4,8 @@
 //! - no number means two records, in any copy of the stream;
 //! - no delivered file has changed, and the bucket has no plain text of an encrypted record.
 //!
-//! The commands and the server are the real ones. Time passes between two starts of the server.
+//! The commands and the server are the real ones. Time passes between two starts of the server. `LEAT_TEST_SEQUENCE=N`
+//! runs one sequence alone.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -291,7 +292,9 @@ impl World {
 
     fn reshard(&mut self) {
         let count = self.random.random_range(1..=4);
-        apply(self.leat(), &self.stream(&format!("shardCount: {count}")));
+        let manifest = self.stream(&format!("shardCount: {count}"));
+        let retention = format!("retentionPeriodHours: {RETENTION_HOURS}, ");
+        apply(self.leat(), &manifest.replace(&retention, ""));
     }
 
     fn add_copy(&mut self) -> String {
@@ -553,7 +556,7 @@ fn run_sequence(seed: u32) {
 
 #[test]
 fn no_sequence_of_actions_loses_a_record_in_silence() {
-    if let Ok(only) = std::env::var("SEQ") {
+    if let Ok(only) = std::env::var("LEAT_TEST_SEQUENCE") {
         return run_sequence(only.parse().unwrap());
     }
     std::thread::scope(|scope| {
