@@ -318,7 +318,14 @@ impl<S: Storage> Actor<S> {
 
     /// Returns the time at which the oldest sealed segment can be deleted.
     fn trim_due(&self, reader: &Reader<S>) -> Option<Instant> {
-        Some((Instant::now() + reader.time_until_trim(&self.trim_limits())?).max(self.next_trim))
+        Some(
+            (Instant::now() + reader.time_until_trim(&self.trim_limits())?)
+                .max(self.earliest_trim()),
+        )
+    }
+
+    fn earliest_trim(&self) -> Instant {
+        if self.state.tier.allows_more.get() { Instant::now() } else { self.next_trim }
     }
 
     fn trim_limits(&self) -> Trim {
@@ -330,17 +337,17 @@ impl<S: Storage> Actor<S> {
         }
     }
 
-    /// Narrows the limits to the records that the bucket was just seen to have. If that holds a trim back, asks for a check.
+    /// Narrows the limits to the records that the bucket was just seen to have. If that can hold a trim back, asks for a check.
     fn verified(&self, mut limits: Trim, reader: &Reader<S>) -> Trim {
-        let is_due = |limits: &Trim| reader.time_until_trim(limits) == Some(Duration::ZERO);
-        let was_due = is_due(&limits);
+        let is_due = reader.time_until_trim(&limits) == Some(Duration::ZERO);
         let tier = &self.state.tier;
+        tier.allows_more.set(false);
         if let Some(local) = limits.local.as_mut().filter(|_| !is_planted(Bug::TrimBeforeCommit)) {
             local.uploaded_end = local.uploaded_end.min(tier.verified_end());
         }
         if let (Some(end), Some(manifest)) = (reader.oldest_sealed_end(), self.machine.manifest())
-            && was_due
-            && !is_due(&limits)
+            && is_due
+            && limits.local.is_some_and(|it| it.uploaded_end < manifest.end())
         {
             tier.unverified.send_replace((reader.start_offset()..end, Arc::clone(manifest)));
         }

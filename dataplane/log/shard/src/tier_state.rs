@@ -35,6 +35,8 @@ pub(crate) struct TierState {
     pub(crate) unverified: watch::Sender<(Range<Offset>, Arc<Manifest>)>,
     /// The end of the records that the bucket had at its last check, and the time of that check.
     pub(crate) verified: Cell<Option<(Offset, Instant)>>,
+    /// True from a check that has found more records until the next trim, which then does not wait for its turn.
+    pub(crate) allows_more: Cell<bool>,
     pub(crate) flushes: RefCell<Vec<Flush>>,
     pub(crate) flush_requested: Notify,
 }
@@ -60,6 +62,7 @@ impl TierState {
             stored_end,
             unverified,
             verified,
+            allows_more: Cell::new(false),
             flushes,
             flush_requested,
         }

@@ -25,7 +25,10 @@ fn page(site: &Site) -> Page {
         .replace("http://minio.storage:9000", &site.s3.endpoint())
         .replace("$KEY_ID", ACCESS_KEY)
         .replace("$SECRET_KEY", SECRET_KEY)
-        .replace("uploadIntervalSeconds: 60", "uploadIntervalSeconds: 5")
+        .replace(
+            "  deletionPolicy: Retain ",
+            "  uploadIntervalSeconds: 5\n  deletionPolicy: Retain ",
+        )
         .replace("kubectl create namespace leat-system\n", "")
         .replace("helm install", "helm upgrade --reset-then-reuse-values");
     let [values, data, billing] =

@@ -368,7 +368,8 @@ impl<S: Storage> Actor<S> {
     /// after a restart, they can have newer settings, or hold records.
     fn request_trim(&mut self, group: &mut Group<S>) {
         let now = Instant::now();
-        if now < self.next_trim || group.reader.oldest_sealed_timestamp().is_none() {
+        let must_wait = now < self.next_trim && !self.state.tier.allows_more.get();
+        if must_wait || group.reader.oldest_sealed_timestamp().is_none() {
             return;
         }
         self.next_trim = now + TRIM_INTERVAL;

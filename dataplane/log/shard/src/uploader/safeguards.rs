@@ -77,6 +77,7 @@ impl<S: Storage> Worker<S> {
         let (checked, wanted) = (Arc::clone(&manifest), records.clone());
         let found =
             tiering.spawn(async move { folder.verify(&checked, wanted, horizon).await }).await?;
+        self.shard.tier.allows_more.set(self.shard.tier.verified_end() < found.end);
         self.shard.tier.verified.set(Some((found.end, started)));
         let Some(fault) = found.fault else { return Ok(()) };
         // Other replicas may have trimmed the records that this one would drop from the manifest.
