@@ -42,8 +42,6 @@ struct Repair<'a> {
     shard: &'a StoredShard,
     survey: Survey,
     machine: StateMachine,
-    /// True if `machine` lists all objects in the bucket.
-    is_compared: bool,
     /// The records that were uploaded, but whose objects are gone.
     missing: Vec<Range<Offset>>,
     /// The first offset of the new log.
@@ -131,7 +129,6 @@ impl Repair<'_> {
         let read =
             data_dir.filter(|_| needs_bucket).map(|it| read_bucket(it, shard, survey.start.offset));
         let (uploaded, intact_end) = read.transpose()?.flatten().unzip();
-        let is_compared = uploaded.is_some();
         let missing =
             uploaded.map_or_else(Vec::new, |UploadedShard { machine: root, missing, .. }| {
                 machine.complete_from(root);
@@ -160,11 +157,11 @@ impl Repair<'_> {
             true => uploaded_end,
             false => Offset::FIRST,
         };
-        Ok(Repair { shard, survey, machine, is_compared, missing, from, known_end, end })
+        Ok(Repair { shard, survey, machine, missing, from, known_end, end })
     }
 
     fn describe(&self) -> Vec<String> {
-        let Repair { shard, survey, machine, is_compared, missing, from, known_end, end } = self;
+        let Repair { shard, survey, machine, missing, from, known_end, end } = self;
         let mut lines = Vec::from_iter(describe_damage(survey));
         let mut gaps = survey.gaps(*from, *known_end);
         // Records from `from` on are still on the disk, or in another gap.
@@ -194,11 +191,7 @@ impl Repair<'_> {
                 .push("checkpoints may be lost, so delivery streams can repeat records".to_owned());
         }
         let unlisted = machine.uploaded_end()..survey.start.offset;
-        if !survey.is_state_complete
-            && !is_compared
-            && machine.manifest().is_some()
-            && !unlisted.is_empty()
-        {
+        if !survey.is_state_complete && machine.manifest().is_some() && !unlisted.is_empty() {
             let gap = Gap {
                 offsets: unlisted,
                 earliest: Default::default(),

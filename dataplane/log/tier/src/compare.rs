@@ -94,7 +94,7 @@ impl Folder {
         Ok(Change::Rewind { after: manifest.end().0, end: end.0, page })
     }
 
-    /// Adds the objects that were uploaded after a manifest was stored. Returns the records between them that no intact
+    /// Adds the objects up to `end_max` that were uploaded after a manifest was stored. Returns the records between them that no intact
     /// object has, unless they are from before `horizon`.
     ///
     /// # Errors
@@ -102,11 +102,13 @@ impl Folder {
     pub async fn add_later_objects(
         &self,
         manifest: &mut Manifest,
+        end_max: Offset,
         horizon: UnixMillis,
     ) -> Result<Vec<Range<Offset>>, TierError> {
         let listed = self.list_until(&ObjectName::after(manifest.end()), |_| false).await?;
         let mut later =
             Vec::from_iter(listed.iter().filter_map(|it| Some((ObjectName::parse(&it.name)?, it))));
+        later.retain(|(name, _)| name.end <= end_max);
         later.sort_by_key(|(name, _)| (Reverse(name.end), name.first, !name.is_page));
         let listed_end = later.first().map_or(manifest.end(), |(name, _)| name.end);
         // Former leaders leave objects that overlap. But each one begins where a committed one ends, so the chain is found

@@ -56,7 +56,8 @@ impl FormerShards {
         for folder in self.folders_in(&self.folder, &names) {
             // A shard that was given up can have uploaded records that have not expired.
             if let Some(horizon) = self.retention.map(|it| now.saturating_sub(it)) {
-                let uploaded = UploadedShard::read(std::slice::from_ref(&folder), horizon).await?;
+                let uploaded =
+                    UploadedShard::read(std::slice::from_ref(&folder), None, horizon).await?;
                 if Some(horizon) <= uploaded.machine.manifest().and_then(|it| it.last_timestamp()) {
                     is_complete = false;
                     continue;

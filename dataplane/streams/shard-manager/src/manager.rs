@@ -128,7 +128,7 @@ impl ShardManager {
             return Ok(FirstHead::default());
         }
         let folders = self.folders(stream)?.of_shard(&stream.origins, shard);
-        let uploaded = UploadedShard::read(&folders, self.tiers()?.horizon(stream)).await?;
+        let uploaded = UploadedShard::read(&folders, None, self.tiers()?.horizon(stream)).await?;
         let machine = uploaded.machine.restored();
         Ok(machine.first_head(machine.uploaded_end()))
     }

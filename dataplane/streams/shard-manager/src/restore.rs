@@ -138,7 +138,7 @@ pub(crate) async fn plan(
     let checks = earlier.shards.shards().iter().filter(counts).map(|shard| {
         let (shard, folders) = (shard.clone(), folders.of_shard(&origins, shard.id));
         async move {
-            let uploaded = UploadedShard::read(&folders, horizon).await?;
+            let uploaded = UploadedShard::read(&folders, None, horizon).await?;
             anyhow::Ok(what_is_missing(&shard, &uploaded, is_complete).map(|what| (shard.id, what)))
         }
     });

@@ -11,7 +11,7 @@ use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
 use catalog::{DataKey, Phase, Stream};
-use model::{Clock, Offset, ShardId, StreamUid, UnixMillis};
+use model::{Clock, Offset, ShardId, ShardState, StreamUid, UnixMillis};
 use resource_rules::delivery::Bucket;
 use resource_rules::tiered_storage::{StreamFields, TierSettings};
 use resources::tiered_storage::TieredStorage;
@@ -128,7 +128,11 @@ impl Tiers {
         };
         let mut all = vec![options.root_folder().clone()];
         all.extend(folders.of_shard(&stream.origins, shard));
-        UploadedShard::read(&all, self.horizon(stream)).await.map(Some)
+        let closed_end = stream.shards.get(shard).and_then(|it| match it.state {
+            ShardState::Closed { end, .. } => Some(end),
+            _ => None,
+        });
+        UploadedShard::read(&all, closed_end, self.horizon(stream)).await.map(Some)
     }
 
     /// Returns the offset up to which the bucket has all records of `uploaded` from `from` on.

@@ -18,9 +18,10 @@ pub struct UploadedShard {
 
 impl UploadedShard {
     /// `folders` are those of the shard in each stream that has run it, the newest first. Records from before `horizon` have
-    /// expired.
+    /// expired. `closed_end` is the end of a closed shard, if the caller knows it.
     pub(crate) async fn read(
         folders: &[Folder],
+        closed_end: Option<Offset>,
         horizon: UnixMillis,
     ) -> anyhow::Result<UploadedShard> {
         let mut root = None;
@@ -39,10 +40,11 @@ impl UploadedShard {
         }
         let (has_root, mut machine, mut missing) =
             (root.is_some(), root.unwrap_or_default(), Vec::new());
-        // For a restored shard, later objects are those of the history that the restore has left.
-        if let [folder] = folders {
+        // The objects after the end of a restored shard are those of the history that the restore has left.
+        let end_max = if folders.len() == 1 { Some(Offset(u64::MAX)) } else { closed_end };
+        if let Some((folder, end_max)) = folders.last().zip(end_max) {
             let mut manifest = machine.manifest().map(|it| (**it).clone()).unwrap_or_default();
-            missing = folder.add_later_objects(&mut manifest, horizon).await?;
+            missing = folder.add_later_objects(&mut manifest, end_max, horizon).await?;
             machine.set_manifest(manifest);
         }
         Ok(UploadedShard { machine, has_root, missing })

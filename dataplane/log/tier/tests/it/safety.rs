@@ -52,13 +52,21 @@ async fn any_earlier_manifest_is_completed_from_the_listing() {
     let memory = Memory::default();
     let folder = memory.folder(SMALL);
     for mut manifest in history(&folder, 13).await {
-        assert_eq!(folder.add_later_objects(&mut manifest, UnixMillis(0)).await, Ok(Vec::new()));
+        assert_eq!(
+            folder.add_later_objects(&mut manifest, Offset(26), UnixMillis(0)).await,
+            Ok(Vec::new())
+        );
         check_readable(&memory.folder(SMALL), &manifest, 0..26).await;
     }
+    let mut shorter = Manifest::default();
+    folder.add_later_objects(&mut shorter, Offset(15), UnixMillis(0)).await.unwrap();
+    assert_eq!(shorter.end(), Offset(14));
+    check_readable(&memory.folder(SMALL), &shorter, 0..14).await;
+
     let lost = packs(&memory).remove(5);
     memory.lock().0.retain(|key, _| key.ends_with(".pack") && *key != lost);
     let mut manifest = Manifest::default();
-    let missing = folder.add_later_objects(&mut manifest, UnixMillis(0)).await.unwrap();
+    let missing = folder.add_later_objects(&mut manifest, Offset(26), UnixMillis(0)).await.unwrap();
     assert_eq!(missing, Vec::from([Offset(10)..Offset(12); 1]));
     check_readable(&memory.folder(SMALL), &manifest, 0..10).await;
     check_readable(&memory.folder(SMALL), &manifest, 12..26).await;
