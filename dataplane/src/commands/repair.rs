@@ -1,8 +1,9 @@
 //! `leat repair`: replaces each damaged log by one with its undamaged records.
 
-use std::fs;
+use std::fs::{self, Permissions};
+use std::io::ErrorKind;
 use std::ops::Range;
-use std::os::unix::fs::{MetadataExt, chown};
+use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, ensure};
@@ -61,8 +62,7 @@ pub(crate) fn run(args: &RepairArgs) -> anyhow::Result<()> {
             continue;
         }
         print(&format!("{}:", shard.title()));
-        let data_dir = (!args.without_bucket).then_some(&*args.selection.data_dir);
-        let plan = |survey| Repair::plan(shard, survey, data_dir);
+        let plan = |survey| Repair::plan(shard, survey, args);
         match survey.map_err(Into::into).and_then(plan) {
             Ok(repair) => {
                 repair.describe().iter().for_each(|line| print(&format!("  {line}")));
@@ -110,12 +110,34 @@ fn read_bucket(
     read.context("its bucket is needed, with the credentials of the server; if it is gone for good, add --without-bucket")
 }
 
+/// The file with the offset at which the last repair has continued a shard. Its log may be lost again, with all that tells of
+/// the skipped numbers.
+fn mark_file(data_dir: &Path, shard: &StoredShard) -> PathBuf {
+    let stream = shard.directory.parent().and_then(Path::file_name).unwrap_or_default();
+    data_dir.join(format!("repaired-{}-{}", stream.display(), shard.id))
+}
+
+fn read_mark(data_dir: &Path, shard: &StoredShard) -> anyhow::Result<Offset> {
+    let file = mark_file(data_dir, shard);
+    let read = || match fs::read_to_string(&file) {
+        Err(error) if error.kind() == ErrorKind::NotFound => anyhow::Ok(Offset::FIRST),
+        text => Ok(Offset(text?.parse()?)),
+    };
+    read().with_context(|| format!("read {}", file.display()))
+}
+
+fn write_mark(data_dir: &Path, shard: &StoredShard, end: Offset) -> anyhow::Result<()> {
+    let file = mark_file(data_dir, shard);
+    crashsafe::write_file(&file, end.0.to_string().as_bytes())?;
+    // The user of the server must be able to back it up, also after a repair by root.
+    Ok(fs::set_permissions(&file, Permissions::from_mode(0o644))?)
+}
+
 impl Repair<'_> {
-    /// `data_dir` leads to the bucket, unless that is gone.
     fn plan<'a>(
         shard: &'a StoredShard,
         survey: Survey,
-        data_dir: Option<&Path>,
+        args: &RepairArgs,
     ) -> anyhow::Result<Repair<'a>> {
         ensure!(
             !survey.is_replica,
@@ -126,8 +148,9 @@ impl Repair<'_> {
         // The list of a shard's objects is in its log, so a damaged log can have lost it.
         let needs_bucket = !survey.is_state_complete
             || !survey.gaps(Offset::FIRST, machine.uploaded_end()).is_empty();
-        let read =
-            data_dir.filter(|_| needs_bucket).map(|it| read_bucket(it, shard, survey.start.offset));
+        let data_dir = &args.selection.data_dir;
+        let read = (needs_bucket && !args.without_bucket)
+            .then(|| read_bucket(data_dir, shard, survey.start.offset));
         let (uploaded, intact_end) = read.transpose()?.flatten().unzip();
         let missing =
             uploaded.map_or_else(Vec::new, |UploadedShard { machine: root, missing, .. }| {
@@ -138,7 +161,8 @@ impl Repair<'_> {
         // The bucket of tiered storage has the records up to here, also those that are damaged on the disk.
         let uploaded_end = machine.uploaded_end();
         let mut known_end = survey.end.max(uploaded_end);
-        let mut end = known_end.advance(survey.end_max.0 - survey.end.0);
+        let mut end =
+            known_end.max(read_mark(data_dir, shard)?).advance(survey.end_max.0 - survey.end.0);
         if let Some((at, closed_end)) = shard.closing() {
             machine.close(at);
             known_end = known_end.max(closed_end);
@@ -230,6 +254,7 @@ impl Repair<'_> {
                 format!("exchange {} and {}", other.display(), directory.display())
             })
         };
+        write_mark(data_dir, self.shard, self.end)?;
         exchange().inspect_err(|_| drop(fs::remove_dir_all(&other)))?;
         for parent in [&other, directory].into_iter().filter_map(|it| it.parent()) {
             crashsafe::sync_dir(parent)?;
@@ -240,12 +265,13 @@ impl Repair<'_> {
     fn write_log(&self, directory: &Path, level: FormatLevel) -> anyhow::Result<()> {
         let (options, packing) = shard_manager::log_options(level, Budgets::of_standalone().pack);
         let Repair { survey, machine, from, end, .. } = self;
+        let follows_bucket = machine.uploaded_end() <= survey.start.offset.max(*from);
         let plan = SalvagePlan {
             directory,
             from: *from,
             end: *end,
             // Readers look for earlier times in the bucket, and a gap must not expire before the records in front of it.
-            timestamp_min: if Offset::FIRST < *from { self.uploaded_time() } else { UnixMillis(0) },
+            timestamp_min: if follows_bucket { self.uploaded_time() } else { UnixMillis(0) },
             image: machine.image(),
             options,
             packing,

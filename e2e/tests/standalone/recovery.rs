@@ -210,6 +210,28 @@ fn a_repair_brings_a_lost_log_back_from_its_bucket() {
     let restored = site.start("restored", "data");
     apply(&restored, &stream(NEVER, "restoreFrom: clicks"));
     assert_eq!(records(&restored), found);
+
+    // The log of a restored shard has no records, and begins after those in the bucket.
+    restored.stop().unwrap();
+    fs::remove_file(&segments(&site.path("restored"), "00000000")[0]).unwrap();
+    run_offline(&site.path("restored"), "repair --yes").unwrap();
+    assert_eq!(records(&site.start("restored", "data")), found);
+}
+
+#[test]
+fn a_log_that_is_lost_twice_gives_out_no_number_again() {
+    let site = Site::new();
+    let mut given = Vec::new();
+    for round in 0..3 {
+        let leat = site.start("data", "data");
+        apply(&leat, &resource("Stream", "clicks", "{}"));
+        put(&leat, round..round + 1);
+        given.push(records(&leat)[0]["sequenceNumber"].to_string());
+        leat.stop().unwrap();
+        fs::remove_dir_all(site.path("data/shards")).unwrap();
+        run_offline(&site.path("data"), "repair --yes").unwrap();
+    }
+    assert!(given.is_sorted_by(|earlier, later| earlier < later), "{given:?}");
 }
 
 #[tokio::test]
