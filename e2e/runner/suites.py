@@ -89,9 +89,10 @@ VIDEO_SDKS = modules("standalone", "video::java")
 AWS_CLI = f"(binary_id(e2e::standalone) & {named('^clients::the_aws_cli_')})"
 ODD_MEDIA = f"(binary_id(e2e::standalone) & {named('^video::unusual_video_', '^video::cameras_with_faults_')})"
 DOWNGRADE = modules("standalone", "packs::downgrade")
+RECOVERY_TO_ICEBERG = modules("standalone", "recovery::model::iceberg")
 STANDALONE = (
     f"(binary_id(e2e::standalone) - {LIBRARIES} - {OFFLINE} - {CAMERAS} - {BROWSERS} - {VIDEO_SDKS} - {AWS_CLI}"
-    f" - {ODD_MEDIA} - {DOWNGRADE} - {REAL_MODELS} - {REAL_FACES})"
+    f" - {ODD_MEDIA} - {DOWNGRADE} - {REAL_MODELS} - {REAL_FACES} - {RECOVERY_TO_ICEBERG})"
 )
 MODEL = modules("delivery", "video::model")
 VIDEO_TO_S3 = f"({modules('delivery', 'video')} - {MODEL})"
@@ -185,7 +186,7 @@ SUITES = [
         "delivery",
         "every destination and tiered storage, with kills and faults, and the limits of jq",
         [
-            RustTests("destinations", DESTINATIONS, SERVERS),
+            RustTests("destinations", f"{DESTINATIONS} | {RECOVERY_TO_ICEBERG}", SERVERS),
             RustTests("jq", JQ_LIMITS),
         ],
     ),
@@ -285,7 +286,7 @@ TEST_REQUIREMENTS = {
     ),
     needs.MICROMAMBA: (
         f"binary_id(e2e::delivery) | (binary_id(e2e::kubernetes) & {PODS_WITH_S3} - {LOCAL_FLINK}) | {HELM}"
-        f" | {named('opentofu_')}"
+        f" | {named('opentofu_')} | {RECOVERY_TO_ICEBERG}"
     ),
     needs.FUSE: named("crash::a_power_cut", "crash::acknowledging_before_fdatasync", "packs::.*power_cut"),
     needs.IO_URING: named(

@@ -49,7 +49,7 @@ struct Repair<'a> {
     from: Offset,
     /// The offset after the last record that is known to have existed.
     known_end: Offset,
-    /// The offset of the next record.
+    /// No record has had this offset. Unless the shard is closed, its next record gets it.
     end: Offset,
 }
 
@@ -110,8 +110,8 @@ fn read_bucket(
     read.context("its bucket is needed, with the credentials of the server; if it is gone for good, add --without-bucket")
 }
 
-/// The file with the offset at which the last repair has continued a shard. Its log may be lost again, with all that tells of
-/// the skipped numbers.
+/// The file with the offset at which the last repair has continued a shard that cannot be closed. Its log may be lost again,
+/// with all that tells of the skipped numbers.
 fn mark_file(data_dir: &Path, shard: &StoredShard) -> PathBuf {
     let stream = shard.directory.parent().and_then(Path::file_name).unwrap_or_default();
     data_dir.join(format!("repaired-{}-{}", stream.display(), shard.id))
@@ -169,6 +169,9 @@ impl Repair<'_> {
         }
         if machine.closed_at().is_some() {
             end = known_end;
+        } else if known_end < end && shard.can_have_children() {
+            // The server gives the shard its children when it starts.
+            machine.close(SystemClock.now());
         }
         // Undamaged records leave the disk only if the bucket has them.
         let is_uploaded = |gap: &Gap| {
@@ -203,6 +206,9 @@ impl Repair<'_> {
             let records =
                 shard.describe(&Gap { earliest: last.earliest.max(self.uploaded_time()), ..last });
             lines.push(format!("perhaps lost, at the uncertain end of the log: up to {records}"));
+            if machine.closed_at().is_some() {
+                lines.push("the shard is closed, and new records go to its children".to_owned());
+            }
         } else if gaps.is_empty() {
             lines.push("no record is lost".to_owned());
         }
@@ -254,7 +260,9 @@ impl Repair<'_> {
                 format!("exchange {} and {}", other.display(), directory.display())
             })
         };
-        write_mark(data_dir, self.shard, self.end)?;
+        if self.machine.closed_at().is_none() && self.known_end < self.end {
+            write_mark(data_dir, self.shard, self.end)?;
+        }
         exchange().inspect_err(|_| drop(fs::remove_dir_all(&other)))?;
         for parent in [&other, directory].into_iter().filter_map(|it| it.parent()) {
             crashsafe::sync_dir(parent)?;
@@ -264,12 +272,12 @@ impl Repair<'_> {
 
     fn write_log(&self, directory: &Path, level: FormatLevel) -> anyhow::Result<()> {
         let (options, packing) = shard_manager::log_options(level, Budgets::of_standalone().pack);
-        let Repair { survey, machine, from, end, .. } = self;
+        let Repair { survey, machine, from, known_end, end, .. } = self;
         let follows_bucket = machine.uploaded_end() <= survey.start.offset.max(*from);
         let plan = SalvagePlan {
             directory,
             from: *from,
-            end: *end,
+            end: if machine.closed_at().is_some() { *known_end } else { *end },
             // Readers look for earlier times in the bucket, and a gap must not expire before the records in front of it.
             timestamp_min: if follows_bucket { self.uploaded_time() } else { UnixMillis(0) },
             image: machine.image(),

@@ -147,6 +147,11 @@ impl StoredShard {
         format!("{}/{}, shard {}", self.kind, self.name, self.id)
     }
 
+    /// False for the kinds whose shards are fixed, and if the kind is unknown.
+    pub(super) fn can_have_children(&self) -> bool {
+        self.shard.is_some() && matches!(self.kind, "stream" | "deliverystream")
+    }
+
     /// The time at which the shard was closed, and the offset after its last record.
     pub(super) fn closing(&self) -> Option<(UnixMillis, Offset)> {
         match self.shard.as_ref()?.state {

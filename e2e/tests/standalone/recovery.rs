@@ -200,12 +200,13 @@ fn a_repair_brings_a_lost_log_back_from_its_bucket() {
 
     let printed = run_offline(&site.path("data"), "repair --yes").unwrap();
     assert!(printed.contains("the bucket has the records before offset 100"), "{printed}");
-    assert!(printed.contains("perhaps lost"), "{printed}");
+    assert!(printed.contains("perhaps lost") && printed.contains("is closed"), "{printed}");
     let leat = site.start("data", "data");
     put(&leat, 200..210);
     let found = records(&leat);
     assert_eq!((&found[..100], found.len()), (&uploaded[..], 110));
     assert!(lost["sequenceNumber"].as_str() < found[100]["sequenceNumber"].as_str());
+    assert!(found[100..].iter().all(|it| it["shard"] != lost["shard"]));
     leat.stop().unwrap();
     let restored = site.start("restored", "data");
     apply(&restored, &stream(NEVER, "restoreFrom: clicks"));
@@ -275,6 +276,24 @@ async fn a_retained_stream_comes_back_whole_or_names_what_is_missing() {
     let annotated = "{name: clicks, annotations: {leat.dev/abandon-shards: '1'}}";
     apply(&third, &restore.replace("{name: clicks}", annotated));
     assert_eq!(records(&third), all);
+}
+
+#[test]
+fn a_restore_waits_for_an_object_that_its_root_lists_or_goes_on_without_it() {
+    let site = Site::new();
+    for part in [0..10, 10..20, 20..30] {
+        let leat = site.start("first", "first");
+        apply(&leat, &stream(NEVER, "shardCount: 1"));
+        put(&leat, part);
+        leat.stop().unwrap();
+    }
+    let lost = objects(&site, "pack").remove(1);
+    fs::remove_file(&lost).unwrap();
+    let (leat, restore) = (site.start("second", "first"), stream(NEVER, "restoreFrom: clicks"));
+    check_waits(&leat, &restore, &format!("{} is missing", lost.file_name().unwrap().display()));
+    let annotated = "{name: clicks, annotations: {leat.dev/abandon-shards: '0'}}";
+    apply(&leat, &restore.replace("{name: clicks}", annotated));
+    assert_eq!(data(&records(&leat)), [numbers(0..10), numbers(20..30)].concat());
 }
 
 #[test]

@@ -538,6 +538,13 @@ impl ShardHandle {
         self.follow().borrow().clone()
     }
 
+    /// True if the log is closed, and a repair or its bucket has rebuilt it at some time.
+    #[must_use]
+    pub fn is_rebuilt_and_closed(&self) -> bool {
+        let machine = &self.follow().borrow().machine;
+        machine.closed_at().is_some() && machine.checkpoint(crate::root::REBUILT_AT).is_some()
+    }
+
     /// Subscribes to the progress.
     pub(crate) fn follow(&self) -> &watch::Receiver<Progress> {
         if let Some(remote) = &self.0.remote {

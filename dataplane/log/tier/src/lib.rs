@@ -39,7 +39,7 @@ mod tiering;
 mod upload;
 
 pub use bucket::{Bucket, BucketRequest, ListedObject, TierError};
-pub use compare::Verification;
+pub use compare::{MissingPart, Verification};
 pub use folder::{Folder, SharedBucket};
 pub use manifest::{Change, Manifest};
 pub use metrics::Metrics;

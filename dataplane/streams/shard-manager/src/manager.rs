@@ -128,8 +128,14 @@ impl ShardManager {
             return Ok(FirstHead::default());
         }
         let folders = self.folders(stream)?.of_shard(&stream.origins, shard);
-        let uploaded = UploadedShard::read(&folders, None, self.tiers()?.horizon(stream)).await?;
-        let machine = uploaded.machine.restored();
+        let horizon = self.tiers()?.horizon(stream);
+        let mut machine = UploadedShard::read(&folders, None, horizon).await?.machine.restored();
+        if stream.settings.abandoned_shards.contains(&shard)
+            && let Some((folder, manifest)) = folders.last().zip(machine.manifest())
+        {
+            let rest = folder.without_missing_parts(manifest, horizon).await?;
+            machine.set_manifest(rest);
+        }
         Ok(machine.first_head(machine.uploaded_end()))
     }
 

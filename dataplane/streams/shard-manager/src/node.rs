@@ -15,6 +15,7 @@ use shard::{Progress, ShardHandle, ShardKey, Unavailable};
 use shard_log::{LogId, OpenMode};
 use streams_api::LoadCounters;
 use tokio::sync::{Mutex, watch};
+use tokio::task::JoinHandle;
 use tokio::time::Instant;
 use wire::{Refusal, ShardRef};
 
@@ -25,6 +26,8 @@ const CATALOG_WAIT_MAX: Duration = Duration::from_secs(5);
 /// The time for which a pod that starts waits for the leader of a shard. Other pods may keep its former address, or a failed
 /// lookup of its name, for 30 s.
 const LEADER_WAIT_MAX: Duration = Duration::from_secs(90);
+/// The operator waits only 10 s for a reply, and the check of a large bucket takes longer.
+const PLAN_WAIT_MAX: Duration = Duration::from_secs(4);
 const CATCH_UP_PAUSE: Duration = Duration::from_millis(100);
 
 /// A pod's view of the catalog.
@@ -63,7 +66,11 @@ struct NodeState {
     removed: Mutex<HashSet<StreamUid>>,
     /// The load of the shards here, as reported by gateways.
     load_counters: LoadCounters,
+    /// The plans of restores that were not ready in time, and wait for the operator's next request.
+    plans: Mutex<HashMap<StreamUid, (Arc<Stream>, Planning)>>,
 }
+
+type Planning = JoinHandle<anyhow::Result<Vec<u8>>>;
 
 impl Node {
     #[must_use]
@@ -73,6 +80,7 @@ impl Node {
             opening: Mutex::default(),
             known: Mutex::default(),
             removed: Mutex::default(),
+            plans: Mutex::default(),
             load_counters: LoadCounters::default(),
         }))
     }
@@ -303,6 +311,27 @@ impl Node {
         Ok(self.manager().open_with(stream, known, mode, head).await.1)
     }
 
+    /// The status with which a restored stream begins, as JSON.
+    async fn restored_status(self, stream: Arc<Stream>) -> anyhow::Result<Vec<u8>> {
+        let plan = self.manager().plan_restore(&stream, self.0.options.clock.now()).await?;
+        // Only a user can change the spec.
+        if let Some(key_id) = plan.inherited_key(&stream) {
+            anyhow::bail!(
+                "spec.restoreFrom: the earlier stream is encrypted; set spec.encryption.keyId to {key_id}"
+            );
+        }
+        let desired_boundaries = encode_boundaries(&plan.boundaries);
+        let consumers = plan.earlier.iter().flat_map(|it| &it.consumers);
+        let mut status = StreamStatus {
+            consumers: consumers.map(|(name, consumer)| consumer.to_resource(name)).collect(),
+            origins: plan.origins,
+            desired_boundaries,
+            ..StreamStatus::default()
+        };
+        Topology::new(plan.shards).write_to(&mut status);
+        Ok(serde_json::to_vec(&status)?)
+    }
+
     /// The key of a shard, if it runs on this pod.
     fn running(&self, shard: ShardRef) -> Option<ShardKey> {
         Some(key_of(shard)).filter(|key| self.manager().get(*key).is_some())
@@ -377,26 +406,19 @@ impl Host for Node {
 
     fn plan_restore(&self, shard: ShardRef) -> Pending<'_, Result<Vec<u8>, Refusal>> {
         Box::pin(async move {
-            let NodeOptions { placements, manager, clock, .. } = &self.0.options;
-            let stream = wait_for(&mut placements.changes(), || self.stream_of(shard)).await?;
-            let plan = manager.plan_restore(&stream, clock.now()).await.map_err(failed)?;
-            // Only a user can change the spec.
-            if let Some(key_id) = plan.inherited_key(&stream) {
-                let why = format!(
-                    "spec.restoreFrom: the earlier stream is encrypted; set spec.encryption.keyId to {key_id}"
-                );
-                return Err(Refusal::Failed(why));
-            }
-            let desired_boundaries = encode_boundaries(&plan.boundaries);
-            let consumers = plan.earlier.iter().flat_map(|it| &it.consumers);
-            let mut status = StreamStatus {
-                consumers: consumers.map(|(name, consumer)| consumer.to_resource(name)).collect(),
-                origins: plan.origins,
-                desired_boundaries,
-                ..StreamStatus::default()
+            let mut changes = self.0.options.placements.changes();
+            let stream = wait_for(&mut changes, || self.stream_of(shard)).await?;
+            let earlier = self.0.plans.lock().await.remove(&stream.uid);
+            let mut planning = match earlier {
+                Some((planned, task)) if planned.settings == stream.settings => task,
+                _ => tokio::spawn(self.clone().restored_status(Arc::clone(&stream))),
             };
-            Topology::new(plan.shards).write_to(&mut status);
-            serde_json::to_vec(&status).map_err(|error| failed(error.into()))
+            let Ok(planned) = tokio::time::timeout(PLAN_WAIT_MAX, &mut planning).await else {
+                self.0.plans.lock().await.insert(stream.uid, (stream, planning));
+                let why = "spec.restoreFrom: the objects in the bucket are still being checked";
+                return Err(Refusal::Failed(why.to_owned()));
+            };
+            planned.unwrap_or_else(|error| Err(error.into())).map_err(failed)
         })
     }
 

@@ -195,8 +195,18 @@ impl Steps {
     }
 
     async fn step(&self, stream: &Stream) -> Result<ReconcileStep, StreamStepError> {
+        let closed = self.closed_by_repair(stream);
         match stream.phase {
             Phase::Deleting => return self.delete(stream).await,
+            _ if !closed.is_empty() => {
+                let mut changed = Stream { phase: Phase::Updating, ..stream.clone() };
+                // The KCL takes an only child for that of a merge, and would wait for its other parent.
+                closed
+                    .into_iter()
+                    .for_each(|id| changed.shards.begin_halving(id, self.clock.now()));
+                self.catalog.replace(changed).await?;
+                return Ok(ReconcileStep::Again);
+            }
             Phase::Creating | Phase::Updating => {}
             Phase::Active => {
                 self.manager.configure(stream).await;
@@ -224,6 +234,16 @@ impl Steps {
         }
         self.catalog.replace(changed).await?;
         Ok(ReconcileStep::Again)
+    }
+
+    /// The shards that still need children, because `leat repair` has closed their logs.
+    fn closed_by_repair(&self, stream: &Stream) -> Vec<ShardId> {
+        let mut open = stream.shards.in_state(ShardState::Open);
+        open.retain(|shard| {
+            let handle = self.manager.get(ShardKey { stream: stream.uid, shard: *shard });
+            handle.is_some_and(|it| it.is_rebuilt_and_closed())
+        });
+        open
     }
 
     /// Carries out the current reshard or creation as far as possible, and returns the resulting shard map. `None` if only

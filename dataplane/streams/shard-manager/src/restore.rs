@@ -18,6 +18,7 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use model::{Boundaries, Offset, Shard, ShardId, ShardMap, ShardState, StreamUid, UnixMillis};
 use resource_rules::names::ABANDON_SHARDS;
 use resources::StreamOrigin;
+use tier::{Folder, TierError};
 
 use crate::folders::StreamFolders;
 use crate::keyring::has_newest_key;
@@ -139,7 +140,11 @@ pub(crate) async fn plan(
         let (shard, folders) = (shard.clone(), folders.of_shard(&origins, shard.id));
         async move {
             let uploaded = UploadedShard::read(&folders, None, horizon).await?;
-            anyhow::Ok(what_is_missing(&shard, &uploaded, is_complete).map(|what| (shard.id, what)))
+            let what = match what_is_missing(&shard, &uploaded, is_complete) {
+                None => missing_objects(&folders, &uploaded, horizon).await?,
+                what => what,
+            };
+            anyhow::Ok(what.map(|what| (shard.id, what)))
         }
     });
     let checked: Vec<_> =
@@ -162,6 +167,22 @@ fn what_is_missing(shard: &Shard, uploaded: &UploadedShard, needs_root: bool) ->
     }
     let first = missing.iter().find(|it| !it.is_empty())?;
     Some(format!("the objects with the offsets {} to {} are missing", first.start, first.end.0 - 1))
+}
+
+/// Describes the objects that a root lists and the bucket lacks. They belong in the last of the folders.
+async fn missing_objects(
+    folders: &[Folder],
+    uploaded: &UploadedShard,
+    horizon: UnixMillis,
+) -> Result<Option<String>, TierError> {
+    let Some((folder, manifest)) = folders.last().zip(uploaded.machine.manifest()) else {
+        return Ok(None);
+    };
+    Ok(match &folder.missing_parts(manifest, horizon).await?[..] {
+        [] => None,
+        [only] => Some(only.error.to_string()),
+        [first, more @ ..] => Some(format!("{}, and {} more", first.error, more.len())),
+    })
 }
 
 fn refuse_losses(

@@ -2,30 +2,34 @@
 //!
 //! - each acknowledged record is readable under its number, unless it has expired or a command has reported it as lost;
 //! - no number means two records, in any copy of the stream;
-//! - no delivered file has changed, and the bucket has no plain text of an encrypted record.
+//! - no delivered file or table has lost a record, and the bucket has no plain text of an encrypted record.
 //!
 //! The commands and the server are the real ones. Time passes between two starts of the server. `LEAT_TEST_SEQUENCE=N`
 //! runs one sequence alone.
 
-use std::collections::{BTreeMap, BTreeSet};
+mod checks;
+mod damage;
+mod iceberg;
+
+use std::collections::BTreeMap;
 use std::fs;
 use std::io::Write;
 use std::path::PathBuf;
 
-use e2e::cluster::{saw, wait};
+use e2e::cluster::wait;
 use e2e::{Leat, Start};
 use rand::RngExt;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
-use serde_json::{Value, json};
+use serde_json::json;
 
-use super::{KEY_FILE, WAIT_MAX, copy, delete, objects};
+use self::iceberg::{Lakehouse, Table};
+use super::{KEY_FILE, WAIT_MAX, copy, delete};
 use crate::commands::{command, finish, resource, run};
 use crate::directory::files_in;
-use crate::lost_files::read_files;
-use crate::repair::ranges;
 use crate::restore::{Site, apply, call_table};
 
+const TAIL: &str = "tail clicks --no-follow --json";
 const RETENTION_HOURS: u32 = 48;
 const ACTIONS_PER_SEQUENCE: usize = 12;
 const THREADS: u32 = 4;
@@ -39,21 +43,23 @@ enum Action {
     Kill,
     /// Stops the server for this number of hours. Uploaded records leave the disk after six.
     Pause(u32),
-    StopWithoutBucket,
+    RunWithoutBucket,
     Backup,
     Copy,
     /// Stops the server, and starts it on a backup, a copy, or an earlier directory.
     Switch,
     RestoreAfterStop,
     RestoreAfterKill,
-    DamageFile,
+    DamageLog,
     LoseShard,
-    LoseJournal,
+    DamageJournal,
+    DamageOtherFile,
+    DamageObject,
     LoseObject,
     DeleteAndCreate,
 }
 
-const ACTIONS: [Action; 20] = {
+const ACTIONS: [Action; 22] = {
     use Action::*;
     [
         Reshard,
@@ -63,7 +69,7 @@ const ACTIONS: [Action; 20] = {
         Kill,
         Pause(7),
         Pause(30),
-        StopWithoutBucket,
+        RunWithoutBucket,
         Backup,
         Copy,
         Switch,
@@ -71,9 +77,11 @@ const ACTIONS: [Action; 20] = {
         Switch,
         RestoreAfterStop,
         RestoreAfterKill,
-        DamageFile,
+        DamageLog,
         LoseShard,
-        LoseJournal,
+        DamageJournal,
+        DamageOtherFile,
+        DamageObject,
         LoseObject,
         DeleteAndCreate,
     ]
@@ -101,7 +109,7 @@ struct History {
     has_pins: bool,
 }
 
-struct World {
+struct World<'a> {
     site: Site,
     random: StdRng,
     retains: bool,
@@ -114,10 +122,11 @@ struct World {
     /// The data of each sequence number that any server has given out.
     numbers: BTreeMap<String, String>,
     delivered: BTreeMap<PathBuf, String>,
+    table: Option<Table<'a>>,
 }
 
-impl World {
-    fn new(mut random: StdRng) -> World {
+impl<'a> World<'a> {
+    fn new(mut random: StdRng, table: Option<Table<'a>>) -> World<'a> {
         let (site, retains) = (Site::new(), random.random());
         fs::create_dir(site.path("files")).unwrap();
         fs::write(site.path("keys"), KEY_FILE).unwrap();
@@ -134,6 +143,7 @@ impl World {
             others,
             numbers,
             delivered,
+            table,
         };
         world.start();
         world.create_stream();
@@ -156,9 +166,9 @@ impl World {
             Action::Kill => self.kill(),
             Action::Pause(hours) => {
                 self.stop();
-                self.hour += hours;
+                self.pass(hours);
             }
-            Action::StopWithoutBucket => self.stop_without_bucket(),
+            Action::RunWithoutBucket => self.run_without_bucket(),
             Action::Backup => {
                 let backup = self.add_copy();
                 self.run_offline(&format!("backup {}", self.site.path(&backup).display()));
@@ -177,23 +187,11 @@ impl World {
             }
             Action::RestoreAfterStop => self.restore(World::stop),
             Action::RestoreAfterKill => self.restore(World::kill),
-            Action::DamageFile => {
-                self.stop();
-                self.damage(files_in(&self.stream_directory()));
-                self.repair();
-            }
-            Action::LoseShard => {
-                self.kill();
-                let shards = subdirectories(self.stream_directory());
-                fs::remove_dir_all(shards.choose(&mut self.random).unwrap()).unwrap();
-                self.repair();
-            }
-            Action::LoseJournal => {
-                self.kill();
-                fs::remove_dir_all(self.data().join("journal")).unwrap();
-                self.current.items.retain(|_, is_in_journal| !*is_in_journal);
-                self.repair();
-            }
+            Action::DamageLog => self.damage_log(),
+            Action::LoseShard => self.lose_shard(),
+            Action::DamageJournal => self.damage_journal(),
+            Action::DamageOtherFile => self.damage_other_file(),
+            Action::DamageObject => self.damage_object(),
             Action::LoseObject => self.lose_object(),
             Action::DeleteAndCreate => self.delete_and_create(),
         }
@@ -215,6 +213,11 @@ impl World {
         self.serial.to_string()
     }
 
+    /// Lets time pass, unless there is a table: its servers would refuse requests from the future.
+    fn pass(&mut self, hours: u32) {
+        self.hour += if self.table.is_some() { 0 } else { hours };
+    }
+
     fn clock(&self) -> Vec<(String, String)> {
         let (library, offset) = (e2e::faketime().display().to_string(), format!("+{}h", self.hour));
         let variables = [
@@ -227,6 +230,10 @@ impl World {
     }
 
     fn start(&mut self) {
+        self.leat = Some(self.try_start().unwrap());
+    }
+
+    fn try_start(&self) -> anyhow::Result<Leat> {
         let path = |name: &str| self.site.path(name).display().to_string();
         let start = Start::on(&self.data()).with(&[
             "--files-dir",
@@ -234,7 +241,7 @@ impl World {
             "--encryption-key-file",
             &path("keys"),
         ]);
-        self.leat = Some(Leat::start(&Start { environment: self.clock(), ..start }).unwrap());
+        Leat::start(&Start { environment: self.clock(), ..start })
     }
 
     fn kill(&mut self) {
@@ -247,20 +254,6 @@ impl World {
         self.current.records.values_mut().for_each(|record| record.is_uploaded = true);
         self.current.items.values_mut().for_each(|is_in_journal| *is_in_journal = false);
         self.current.has_pins = true;
-    }
-
-    fn stop_without_bucket(&mut self) {
-        // A file in the place of the folder lets each request fail.
-        let (folder, aside) =
-            (self.site.path("files/tier").join(self.folder()), self.site.path("aside"));
-        self.stop();
-        fs::rename(&folder, &aside).unwrap();
-        fs::write(&folder, "").unwrap();
-        self.start();
-        self.write();
-        self.leat.take().unwrap().stop().unwrap();
-        fs::remove_file(&folder).unwrap();
-        fs::rename(&aside, &folder).unwrap();
     }
 
     fn run_offline(&self, args: &str) -> String {
@@ -286,8 +279,9 @@ impl World {
     fn create_others(&self) {
         let delivery = "{source: {stream: {name: clicks, startingPosition: TRIM_HORIZON}}, buffering: {intervalSeconds: 1}, \
             processing: {appendDelimiter: \"\\n\"}, destination: {directory: {path: lake}}}";
-        let table = resource("LeaseTable", "orders", "{partitionKey: {name: id, type: String}}");
-        apply(self.leat(), &(resource("DeliveryStream", "lake", delivery) + &table));
+        let leases = resource("LeaseTable", "orders", "{partitionKey: {name: id, type: String}}");
+        let to_table = self.table.as_ref().map(Table::delivery).unwrap_or_default();
+        apply(self.leat(), &(resource("DeliveryStream", "lake", delivery) + &leases + &to_table));
     }
 
     fn reshard(&mut self) {
@@ -324,7 +318,7 @@ impl World {
         self.data().join("shards").join(&self.folder()["clicks-".len()..])
     }
 
-    fn restore(&mut self, end: fn(&mut World)) {
+    fn restore(&mut self, end: fn(&mut Self)) {
         let folder = self.folder();
         end(self);
         let (directory, mut records) = (self.next_name(), self.current.records.clone());
@@ -340,16 +334,22 @@ impl World {
         self.create_others();
     }
 
-    /// Follows the advice of a restore that waits.
-    fn restore_from(&self, folder: &str) {
+    /// Returns the warnings.
+    fn try_restore(&self, folder: &str) -> String {
         let manifest = self.stream(&format!("restoreFrom: {folder}"));
         let mut applying = command(&self.leat().endpoint(), "apply -f -").spawn().unwrap();
         applying.stdin.take().unwrap().write_all(manifest.as_bytes()).unwrap();
-        let warnings = String::from_utf8(applying.wait_with_output().unwrap().stderr).unwrap();
+        String::from_utf8(applying.wait_with_output().unwrap().stderr).unwrap()
+    }
+
+    /// Follows the advice of a restore that waits.
+    fn restore_from(&self, folder: &str) {
+        let warnings = self.try_restore(folder);
         if let Some((_, advice)) = warnings.split_once("by the annotation ") {
             assert!(self.current.records.values().any(|it| it.may_be_lost), "{warnings}");
             let annotated =
                 format!("{{name: clicks, annotations: {{{}}}}}", advice.lines().next().unwrap());
+            let manifest = self.stream(&format!("restoreFrom: {folder}"));
             apply(self.leat(), &manifest.replace("{name: clicks}", &annotated));
         }
     }
@@ -358,6 +358,9 @@ impl World {
         let folder = self.folder();
         self.wait_for_deliveries();
         run(self.leat(), "delete deliverystream lake --yes", "").unwrap();
+        if self.table.is_some() {
+            run(self.leat(), "delete deliverystream table --yes", "").unwrap();
+        }
         delete(self.leat());
         if self.retains {
             self.current.records.values_mut().for_each(|record| record.is_uploaded = true);
@@ -370,49 +373,11 @@ impl World {
         self.create_others();
     }
 
-    /// The bucket loses an object whose records are about to leave the disk.
-    fn lose_object(&mut self) {
-        self.stop();
-        let before = objects(&self.site, "pack");
-        self.start();
-        self.write();
-        self.stop();
-        let lost = objects(&self.site, "pack").into_iter().find(|it| !before.contains(it)).unwrap();
-        fs::remove_file(&lost).unwrap();
-        self.hour += 7;
-        self.start();
-        wait("the object to come back", WAIT_MAX, || Ok(lost.exists().then_some(()))).unwrap();
-    }
-
-    /// Removes one of these files, cuts it, or changes a bit of what was written to it.
-    fn damage(&mut self, mut files: Vec<PathBuf>) {
-        files.sort();
-        let file = files.choose(&mut self.random).unwrap();
-        let mut content = fs::read(file).unwrap();
-        let written = Vec::from_iter((0..content.len()).filter(|at| content[*at] != 0));
-        let Some(at) = written.choose(&mut self.random).copied() else { return };
-        match self.random.random_range(0..4) {
-            0 => return fs::remove_file(file).unwrap(),
-            1 => content.truncate(at),
-            _ => content[at] ^= 1,
-        }
-        fs::write(file, content).unwrap();
-    }
-
-    fn repair(&mut self) {
-        let printed = self.run_offline("repair --yes");
-        eprintln!("{printed}");
-        let lost = [ranges(&printed, "lost"), ranges(&printed, "perhaps lost")].concat();
-        for record in self.current.records.values_mut().filter(|it| !it.is_uploaded) {
-            let number = record.number.as_ref().unwrap();
-            record.may_be_lost = lost.iter().any(|(first, last)| (first..=last).contains(&number));
-        }
-    }
-
     fn write(&mut self) {
         let kind = if self.current.is_encrypted { "secret" } else { "public" };
         let lines = Vec::from_iter(
-            (0..self.random.random_range(1..8)).map(|_| format!("{kind}-{}", self.next_name())),
+            (0..self.random.random_range(1..8))
+                .map(|_| json!({"id": format!("{kind}-{}", self.next_name())}).to_string()),
         );
         // Only full segments leave the disk.
         let padding = " ".repeat(if self.random.random_ratio(1, 3) { 150_000 } else { 0 });
@@ -428,110 +393,6 @@ impl World {
         );
         self.current.items.insert(key, true);
     }
-
-    fn wait_until_active(&self) {
-        let is_active =
-            || Ok(run(self.leat(), "get streams", "").unwrap().contains("ACTIVE").then_some(()));
-        wait("an active stream", WAIT_MAX, is_active).unwrap();
-    }
-
-    fn check_records(&mut self) {
-        let mut found = BTreeSet::new();
-        for line in run(self.leat(), "tail clicks --no-follow --json", "").unwrap().lines() {
-            let read: Value = serde_json::from_str(line).unwrap();
-            let [data, number] = ["data", "sequenceNumber"]
-                .map(|it| read[it].as_str().unwrap().trim_end().to_owned());
-            assert_eq!(
-                *self.numbers.entry(number.clone()).or_insert(data.clone()),
-                data,
-                "{number} is used twice"
-            );
-            let record = self
-                .current
-                .records
-                .get_mut(&data)
-                .unwrap_or_else(|| panic!("{data} is of another history"));
-            assert_eq!(
-                *record.number.get_or_insert(number.clone()),
-                number,
-                "{data} has a new number"
-            );
-            assert!(found.insert(data.clone()), "{data} is there twice");
-        }
-        self.current.records.retain(|data, record| {
-            let may_be_gone = std::mem::take(&mut record.may_be_lost)
-                || record.hour + RETENTION_HOURS <= self.hour;
-            assert!(found.contains(data) || may_be_gone, "{data} is lost");
-            found.contains(data)
-        });
-    }
-
-    fn check_items(&self) {
-        let scanned = call_table(self.leat(), "Scan", json!({}));
-        let items = scanned["Items"].as_array().unwrap_or_else(|| panic!("{scanned}"));
-        for key in self.current.items.keys() {
-            assert!(items.iter().any(|item| item["id"]["S"] == **key), "the item {key} is lost");
-        }
-    }
-
-    fn check_deliveries(&mut self) {
-        let files = files_in(&self.site.path("files/lake")).into_iter();
-        let complete = files.filter(|it| !it.parent().unwrap().ends_with(".leat-uploads"));
-        let now =
-            BTreeMap::from_iter(complete.map(|it| (it.clone(), fs::read_to_string(it).unwrap())));
-        for (file, before) in &self.delivered {
-            assert!(
-                now.get(file).is_some_and(|it| it.starts_with(before)),
-                "{} has lost records",
-                file.display()
-            );
-        }
-        self.delivered = now;
-    }
-
-    fn wait_for_deliveries(&mut self) {
-        let has_all = || {
-            self.check_deliveries();
-            let lines =
-                BTreeSet::from_iter(self.delivered.values().flat_map(|it| it.split_whitespace()));
-            let counts =
-                self.current.records.iter().filter(|(_, it)| self.hour < it.hour + RETENTION_HOURS);
-            let missing = Vec::from_iter(
-                counts.map(|(data, _)| data).filter(|data| !lines.contains(data.as_str())),
-            );
-            saw(&format!("these are missing: {missing:?}"));
-            Ok(missing.is_empty().then_some(()))
-        };
-        wait("the deliveries", WAIT_MAX, has_all).unwrap();
-    }
-
-    /// Checks all that must hold between two actions, and adds records.
-    fn check(&mut self) {
-        self.wait_until_active();
-        self.write();
-        self.check_records();
-        self.check_items();
-        self.check_deliveries();
-    }
-
-    fn finish(mut self) {
-        self.wait_for_deliveries();
-        self.stop();
-        for other in std::mem::take(&mut self.others) {
-            eprintln!("checking the directory {}", other.directory);
-            self.current = other;
-            self.start();
-            self.check();
-            self.stop();
-        }
-        for (key, object) in read_files(&self.site.path("files/tier")) {
-            assert!(
-                !object.windows(7).any(|it| it == b"secret-"),
-                "{} has plain text",
-                key.display()
-            );
-        }
-    }
 }
 
 fn subdirectories(directory: PathBuf) -> Vec<PathBuf> {
@@ -541,10 +402,10 @@ fn subdirectories(directory: PathBuf) -> Vec<PathBuf> {
     all
 }
 
-fn run_sequence(seed: u32) {
+fn run_sequence(seed: u32, lakehouse: Option<&Lakehouse>) {
     let mut random = e2e::seeded_rng(u64::from(seed) << 32);
     let actions = [(); ACTIONS_PER_SEQUENCE].map(|()| *ACTIONS.choose(&mut random).unwrap());
-    let mut world = World::new(random);
+    let mut world = World::new(random, lakehouse.map(|it| it.create_table(seed)));
     world.check();
     for action in actions {
         eprintln!("sequence {seed}: {action:?} in the directory {}", world.current.directory);
@@ -554,17 +415,23 @@ fn run_sequence(seed: u32) {
     world.finish();
 }
 
-#[test]
-fn no_sequence_of_actions_loses_a_record_in_silence() {
+fn run_sequences(count: u32, lakehouse: Option<&Lakehouse>) {
     if let Ok(only) = std::env::var("LEAT_TEST_SEQUENCE") {
-        return run_sequence(only.parse().unwrap());
+        return run_sequence(only.parse().unwrap(), lakehouse);
     }
     std::thread::scope(|scope| {
         for first in 0..THREADS {
-            let seeds = (first..e2e::repetitions(THREADS, 500)).step_by(THREADS as usize);
+            let seeds = (first..count).step_by(THREADS as usize);
             let thread = std::thread::Builder::new()
                 .name(format!("sequences {first}, {}, ...", first + THREADS));
-            thread.spawn_scoped(scope, || seeds.for_each(run_sequence)).unwrap();
+            thread
+                .spawn_scoped(scope, || seeds.for_each(|it| run_sequence(it, lakehouse)))
+                .unwrap();
         }
     });
+}
+
+#[test]
+fn no_sequence_of_actions_loses_a_record_in_silence() {
+    run_sequences(e2e::repetitions(THREADS, 2_000), None);
 }

@@ -94,6 +94,29 @@ async fn any_missing_object_is_found_and_can_be_uploaded_again() {
 }
 
 #[tokio::test]
+async fn without_any_one_object_or_page_a_manifest_keeps_all_other_records() {
+    for lost in 0.. {
+        let (memory, horizon) = (Memory::default(), UnixMillis(0));
+        let manifest = history(&memory.folder(SMALL), 11).await.pop().unwrap();
+        let Some(key) = memory.lock().0.keys().nth(lost).cloned() else { break };
+        let pack = packs(&memory).iter().position(|it| *it == key);
+        memory.lock().0.remove(&key);
+        let folder = memory.folder(SMALL);
+        let missing = folder.missing_parts(&manifest, horizon).await.unwrap();
+        // The manifest does not need a page that a longer one has replaced.
+        assert!(missing.len() == 1 || missing.is_empty() && pack.is_none(), "{missing:?}");
+        assert!(missing.iter().all(|it| it.error == TierError::Missing(key.as_str().into())));
+
+        let rest = folder.without_missing_parts(&manifest, horizon).await.unwrap();
+        assert_eq!(folder.missing_parts(&rest, horizon).await, Ok(Vec::new()));
+        let gap = pack.map_or(0..0, |it| 2 * it as u64..2 * it as u64 + 2);
+        for offsets in [0..gap.start, gap.end..22] {
+            check_readable(&memory.folder(SMALL), &rest, offsets).await;
+        }
+    }
+}
+
+#[tokio::test]
 async fn the_newest_root_counts_behind_several_pages_of_earlier_ones() {
     let memory = Memory::default();
     let folder = memory.folder(SMALL);
