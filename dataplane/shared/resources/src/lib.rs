@@ -42,20 +42,25 @@ pub use video_stream::{VideoStream, VideoStreamSpec, VideoStreamStatus};
 /// The API group and version of all resources.
 pub const API_VERSION: &str = "leat.dev/v1alpha1";
 
+type BuildDefinition = fn() -> CustomResourceDefinition;
+
+/// Each kind, with the function that builds its definition.
+pub const KINDS: [(&str, BuildDefinition); 8] = [
+    ("Stream", || with_default_status(with_retention_rule(Stream::crd()))),
+    ("DeliveryStream", || with_default_status(DeliveryStream::crd())),
+    ("AnalyticsApp", || with_default_status(AnalyticsApp::crd())),
+    ("AnalyticsSnapshot", || with_default_status(AnalyticsSnapshot::crd())),
+    ("VideoStream", || with_default_status(VideoStream::crd())),
+    ("SignalingChannel", || with_default_status(SignalingChannel::crd())),
+    ("LeaseTable", || with_default_status(LeaseTable::crd())),
+    // No operator reconciles a face collection, so nobody must wait for its status.
+    ("FaceCollection", FaceCollection::crd),
+];
+
 /// All custom resource definitions.
 #[must_use]
 pub fn definitions() -> Vec<CustomResourceDefinition> {
-    let all = [
-        with_retention_rule(Stream::crd()),
-        DeliveryStream::crd(),
-        AnalyticsApp::crd(),
-        AnalyticsSnapshot::crd(),
-        VideoStream::crd(),
-        SignalingChannel::crd(),
-        LeaseTable::crd(),
-    ];
-    // No operator reconciles a face collection, so nobody must wait for its status.
-    all.map(with_default_status).into_iter().chain([FaceCollection::crd()]).collect()
+    KINDS.map(|(_, build)| build()).into()
 }
 
 /// Only a rule at the root can see the name of a resource, and no rule can see its owner.

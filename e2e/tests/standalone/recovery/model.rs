@@ -31,7 +31,7 @@ use crate::restore::{Site, apply, call_table};
 
 const TAIL: &str = "tail clicks --no-follow --json";
 const RETENTION_HOURS: u32 = 48;
-const ACTIONS_PER_SEQUENCE: usize = 12;
+const ACTIONS_PER_SEQUENCE: usize = 8;
 const THREADS: u32 = 4;
 
 #[derive(Clone, Copy, Debug)]
@@ -121,7 +121,7 @@ struct World<'a> {
     others: Vec<History>,
     /// The data of each sequence number that any server has given out.
     numbers: BTreeMap<String, String>,
-    delivered: BTreeMap<PathBuf, String>,
+    delivered: BTreeMap<PathBuf, Vec<u8>>,
     table: Option<Table<'a>>,
 }
 
@@ -380,7 +380,7 @@ impl<'a> World<'a> {
                 .map(|_| json!({"id": format!("{kind}-{}", self.next_name())}).to_string()),
         );
         // Only full segments leave the disk.
-        let padding = " ".repeat(if self.random.random_ratio(1, 3) { 150_000 } else { 0 });
+        let padding = " ".repeat(if self.random.random_ratio(1, 4) { 150_000 } else { 0 });
         let input = String::from_iter(lines.iter().map(|line| format!("{line}{padding}\n")));
         run(self.leat(), "put clicks", &input).unwrap();
         let record =

@@ -5,34 +5,34 @@
 //! no check, because parsing a resource ensures them. The modules beside this one repeat the CEL
 //! rules, except those for immutable fields, which need the previous version of the resource.
 
-use std::collections::BTreeMap;
-use std::sync::LazyLock;
+use std::sync::OnceLock;
 
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::{
-    CustomResourceDefinition, JSONSchemaProps, JSONSchemaPropsOrArray, JSONSchemaPropsOrBool,
+    JSONSchemaProps, JSONSchemaPropsOrArray, JSONSchemaPropsOrBool,
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube_core::Resource;
 use kube_core::object::HasSpec;
 use regex_lite::Regex;
+use resources::KINDS;
 use serde::Serialize;
 use serde_json::Value;
 
 use super::{Refusals, SpecError};
 
-/// The schemas of the specs, by kind.
-static SCHEMAS: LazyLock<BTreeMap<String, JSONSchemaProps>> = LazyLock::new(|| {
-    let entry = |mut definition: CustomResourceDefinition| {
-        let root = definition.spec.versions.remove(0).schema?.open_api_v3_schema?;
-        Some((definition.spec.names.kind, root.properties?.remove("spec")?))
-    };
-    resources::definitions().into_iter().filter_map(entry).collect()
-});
-
 /// The schema of the spec of a kind, as in its CustomResourceDefinition.
 #[must_use]
 pub fn spec_schema(kind: &str) -> Option<&'static JSONSchemaProps> {
-    SCHEMAS.get(kind)
+    // The first request waits only for the schema of its own kind.
+    static SCHEMAS: [OnceLock<Option<JSONSchemaProps>>; KINDS.len()] =
+        [const { OnceLock::new() }; _];
+    let ((_, definition), schema) =
+        KINDS.iter().zip(&SCHEMAS).find(|((name, _), _)| *name == kind)?;
+    let build = || {
+        let root = definition().spec.versions.remove(0).schema?.open_api_v3_schema?;
+        root.properties?.remove("spec")
+    };
+    schema.get_or_init(build).as_ref()
 }
 
 /// Adds an error for every value of `spec` that violates the schema of its kind.
@@ -41,7 +41,12 @@ where
     K: Resource<DynamicType = ()> + HasSpec<Spec: Serialize>,
 {
     let spec = serde_json::to_value(spec).expect("a spec has a JSON form");
-    check_value(&SCHEMAS[&*K::kind(&())], &spec, "spec", refusals);
+    check_value(
+        spec_schema(&K::kind(&())).expect("each kind has a schema"),
+        &spec,
+        "spec",
+        refusals,
+    );
 }
 
 /// The same for one field of a spec, whose errors begin with `path`.
@@ -52,7 +57,8 @@ pub(super) fn check_field(
     path: &str,
     refusals: &mut Refusals,
 ) {
-    let schema = &SCHEMAS[kind].properties.as_ref().expect("a spec has fields")[field];
+    let schema =
+        &spec_schema(kind).and_then(|it| it.properties.as_ref()).expect("a spec has fields")[field];
     check_value(schema, &serde_json::json!(value), path, refusals);
 }
 
@@ -184,7 +190,8 @@ mod tests {
 
     #[test]
     fn all_patterns_compile() {
-        let count: usize = SCHEMAS.values().map(check_patterns).sum();
+        let count: usize =
+            KINDS.iter().filter_map(|(kind, _)| spec_schema(kind)).map(check_patterns).sum();
         assert!(20 < count, "only {count} patterns were found");
     }
 }

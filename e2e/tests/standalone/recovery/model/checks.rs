@@ -24,8 +24,8 @@ impl World<'_> {
         let mut found = BTreeSet::new();
         for line in tailed.lines() {
             let read: Value = serde_json::from_str(line).unwrap();
-            let [data, number] = ["data", "sequenceNumber"]
-                .map(|it| read[it].as_str().unwrap().trim_end().to_owned());
+            let data = without_padding(read["data"].as_str().unwrap()).to_owned();
+            let number = read["sequenceNumber"].as_str().unwrap().to_owned();
             assert_eq!(
                 *self.numbers.entry(number.clone()).or_insert(data.clone()),
                 data,
@@ -62,8 +62,7 @@ impl World<'_> {
     fn check_deliveries(&mut self) {
         let files = files_in(&self.site.path("files/lake")).into_iter();
         let complete = files.filter(|it| !it.parent().unwrap().ends_with(".leat-uploads"));
-        let now =
-            BTreeMap::from_iter(complete.map(|it| (it.clone(), fs::read_to_string(it).unwrap())));
+        let now = BTreeMap::from_iter(complete.map(|it| (it.clone(), fs::read(it).unwrap())));
         for (file, before) in &self.delivered {
             assert!(
                 now.get(file).is_some_and(|it| it.starts_with(before)),
@@ -80,8 +79,8 @@ impl World<'_> {
     pub(super) fn wait_for_deliveries(&mut self) {
         let has_all = || {
             self.check_deliveries();
-            let lines =
-                BTreeSet::from_iter(self.delivered.values().flat_map(|it| it.split_whitespace()));
+            let texts = self.delivered.values().map(|it| str::from_utf8(it).unwrap());
+            let lines = BTreeSet::from_iter(texts.flat_map(str::lines).map(without_padding));
             let counts =
                 self.current.records.iter().filter(|(_, it)| self.hour < it.hour + RETENTION_HOURS);
             let is_delivered = |data: &str| {
@@ -116,10 +115,14 @@ impl World<'_> {
         }
         for (key, object) in read_files(&self.site.path("files/tier")) {
             assert!(
-                !object.windows(7).any(|it| it == b"secret-"),
+                !String::from_utf8_lossy(&object).contains("secret-"),
                 "{} has plain text",
                 key.display()
             );
         }
     }
+}
+
+fn without_padding(record: &str) -> &str {
+    record.split_once(' ').map_or(record, |(data, _)| data)
 }
