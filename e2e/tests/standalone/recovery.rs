@@ -235,6 +235,41 @@ fn a_log_that_is_lost_twice_gives_out_no_number_again() {
     assert!(given.is_sorted_by(|earlier, later| earlier < later), "{given:?}");
 }
 
+#[test]
+fn after_a_repair_of_its_input_new_results_of_an_application_are_not_taken_for_repeated_ones() {
+    let site = Site::new();
+    let application = "{runtime: SQL, sql: {
+        code: 'CREATE STREAM copies (n INT); CREATE PUMP p AS INSERT INTO copies SELECT STREAM n FROM IN_001;',
+        inputs: [{namePrefix: IN, stream: {name: clicks}, startingPosition: TRIM_HORIZON,
+            schema: {format: {csv: {}}, columns: [{name: N, sqlType: INT}]}}],
+        outputs: [{name: COPIES, stream: {name: copies}}]}}";
+    let leat = site.start("data", "data");
+    apply(&leat, &resource("Stream", "clicks", "{}"));
+    let input = segments(&site.path("data"), "00000000")[0].parent().unwrap().to_owned();
+    apply(
+        &leat,
+        &(resource("Stream", "copies", "{}") + &resource("AnalyticsApp", "copy", application)),
+    );
+    leat.stop().unwrap();
+    let copy_numbers = |numbers: std::ops::Range<u32>| {
+        let leat = site.start("data", "data");
+        put(&leat, numbers.clone());
+        let count = || run(&leat, "tail copies --no-follow", "").unwrap().lines().count();
+        wait("the results", WAIT_MAX, || Ok((count() == numbers.end as usize).then_some(())))
+            .unwrap();
+        leat.stop().unwrap();
+    };
+    copy_numbers(0..10);
+    copy(&site, "data/analytics", "progress");
+    copy_numbers(10..20);
+    // A crash between the results and the progress of the application leaves the same files.
+    fs::remove_dir_all(site.path("data/analytics")).unwrap();
+    copy(&site, "progress", "data/analytics");
+    fs::remove_dir_all(input).unwrap();
+    run_offline(&site.path("data"), "repair --yes").unwrap();
+    copy_numbers(20..25);
+}
+
 #[tokio::test]
 async fn a_retained_stream_comes_back_whole_or_names_what_is_missing() {
     let site = Site::new();

@@ -9,7 +9,7 @@ use futures_util::future::{select_all, try_join_all};
 use model::{
     HashKeyRange, Offset, SequenceNumber, ShardId, ShardState, StreamName, StreamUid, UnixMillis,
 };
-use shard::{AppendError, OwnedRecord, ReadError, ReadRequest, ShardHandle, Shards};
+use shard::{AppendError, OwnedRecord, REBUILT_AT, ReadError, ReadRequest, ShardHandle, Shards};
 
 use crate::progress::Position;
 
@@ -32,7 +32,7 @@ pub(crate) struct InputReader {
     resume: Option<Resume>,
     uid: Option<StreamUid>,
     shards: BTreeMap<ShardId, InputShard>,
-    /// Records that must be read again after the restart have expired.
+    /// Records that must be read again after the restart have expired, or may be lost.
     pub(crate) is_incomplete: bool,
     /// The number of records of removed shards that expired before they were read.
     expired: u64,
@@ -151,10 +151,13 @@ impl InputReader {
                 let mut first_new = (Offset(0), UnixMillis(0));
                 if let Some(Resume { delivered, position, checkpoint }) = &self.resume {
                     let oldest = handle.start_offset().await?;
-                    // A position may be beyond the records that a restore has brought back.
-                    let end = match stream.origin_of(shard.id) {
-                        Some(_) => handle.end_offset().await?,
-                        None => Offset(u64::MAX),
+                    let rebuilt_at =
+                        handle.checkpoint(REBUILT_AT).await?.map(|it| UnixMillis(it.0));
+                    self.is_incomplete |= rebuilt_at.is_some_and(|at| *delivered <= at);
+                    // A position may be beyond the records that a restore or a repair has brought back.
+                    let end = match rebuilt_at.is_some() || stream.origin_of(shard.id).is_some() {
+                        true => handle.end_offset().await?,
+                        false => Offset(u64::MAX),
                     };
                     let known = position.as_ref().filter(|known| stream.continues(known.stream));
                     let first = match known.map(|known| known.shards.get(&shard.id.0)) {
@@ -162,7 +165,10 @@ impl InputReader {
                         None => handle.offset_at(self.from.max(*delivered)).await?,
                         // The shard was created later.
                         Some(None) => oldest,
-                        Some(Some(offset)) => Offset(*offset).min(end),
+                        Some(Some(offset)) => {
+                            self.is_incomplete |= end < Offset(*offset);
+                            Offset(*offset).min(end)
+                        }
                     };
                     first_new = (first, *delivered);
                     next = next.min(first);

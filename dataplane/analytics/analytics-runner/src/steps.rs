@@ -159,7 +159,7 @@ impl StepReader {
             self.is_repeatable = false;
             tracing::warn!(
                 application = self.application,
-                "records on which an SQL application depends have expired: its next results can differ"
+                "records on which an SQL application depends have expired or may be lost: its next results can differ"
             );
         }
         let expired = self.readers.iter_mut().map(InputReader::take_expired).sum::<u64>();

@@ -31,7 +31,14 @@ pub struct Verification {
 #[derive(Debug, PartialEq, Eq)]
 pub struct MissingPart {
     pub records: Range<Offset>,
+    pub last_timestamp: UnixMillis,
     pub error: TierError,
+}
+
+impl MissingPart {
+    fn new(part: &ObjectRef, error: TierError) -> MissingPart {
+        MissingPart { records: part.first..part.end, last_timestamp: part.last_timestamp, error }
+    }
 }
 
 impl Folder {
@@ -138,14 +145,14 @@ impl Folder {
                 Some(_) => self.damaged(&name),
                 None => TierError::Missing(self.url(&name)),
             };
-            Some(MissingPart { records: object.first..object.end, error })
+            Some(MissingPart::new(&object, error))
         };
         let mut faults = Vec::new();
         for page in manifest.pages.iter().filter(|it| counts(it)) {
             match self.read_page(page).await {
                 Ok(rows) => faults.extend(rows.rows_from(0).filter(counts).filter_map(fault_of)),
                 Err(error @ (TierError::Missing(_) | TierError::Damaged(_))) => {
-                    faults.push(MissingPart { records: page.first..page.end, error });
+                    faults.push(MissingPart::new(page, error));
                 }
                 Err(error) => return Err(error),
             }

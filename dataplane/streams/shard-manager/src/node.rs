@@ -66,11 +66,16 @@ struct NodeState {
     removed: Mutex<HashSet<StreamUid>>,
     /// The load of the shards here, as reported by gateways.
     load_counters: LoadCounters,
-    /// The plans of restores that were not ready in time, and wait for the operator's next request.
-    plans: Mutex<HashMap<StreamUid, (Arc<Stream>, Planning)>>,
+    plans: Mutex<HashMap<StreamUid, Planning>>,
 }
 
-type Planning = JoinHandle<anyhow::Result<Vec<u8>>>;
+/// The planning of a restore, between two requests of the operator.
+struct Planning {
+    stream: Arc<Stream>,
+    task: Option<JoinHandle<anyhow::Result<Vec<u8>>>>,
+    /// The reason why there is no plan. An error stays until the next attempt has ended.
+    why: String,
+}
 
 impl Node {
     #[must_use]
@@ -409,16 +414,22 @@ impl Host for Node {
             let mut changes = self.0.options.placements.changes();
             let stream = wait_for(&mut changes, || self.stream_of(shard)).await?;
             let earlier = self.0.plans.lock().await.remove(&stream.uid);
-            let mut planning = match earlier {
-                Some((planned, task)) if planned.settings == stream.settings => task,
-                _ => tokio::spawn(self.clone().restored_status(Arc::clone(&stream))),
-            };
-            let Ok(planned) = tokio::time::timeout(PLAN_WAIT_MAX, &mut planning).await else {
-                self.0.plans.lock().await.insert(stream.uid, (stream, planning));
-                let why = "spec.restoreFrom: the objects in the bucket are still being checked";
-                return Err(Refusal::Failed(why.to_owned()));
-            };
-            planned.unwrap_or_else(|error| Err(error.into())).map_err(failed)
+            let earlier = earlier.filter(|it| it.stream.settings == stream.settings);
+            let why =
+                "spec.restoreFrom: the objects in the bucket are still being checked".to_owned();
+            let mut planning =
+                earlier.unwrap_or(Planning { stream: Arc::clone(&stream), task: None, why });
+            let spawn = || tokio::spawn(self.clone().restored_status(Arc::clone(&stream)));
+            let mut task = planning.task.take().unwrap_or_else(spawn);
+            match tokio::time::timeout(PLAN_WAIT_MAX, &mut task).await {
+                Ok(Ok(Ok(status))) => return Ok(status),
+                Ok(Ok(Err(error))) => planning.why = format!("{error:#}"),
+                Ok(Err(panic)) => planning.why = panic.to_string(),
+                Err(_) => planning.task = Some(task),
+            }
+            let refusal = Refusal::Failed(planning.why.clone());
+            self.0.plans.lock().await.insert(stream.uid, planning);
+            Err(refusal)
         })
     }
 

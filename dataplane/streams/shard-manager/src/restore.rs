@@ -19,6 +19,7 @@ use model::{Boundaries, Offset, Shard, ShardId, ShardMap, ShardState, StreamUid,
 use resource_rules::names::ABANDON_SHARDS;
 use resources::StreamOrigin;
 use tier::{Folder, TierError};
+use tokio::time::Instant;
 
 use crate::folders::StreamFolders;
 use crate::keyring::has_newest_key;
@@ -128,6 +129,9 @@ pub(crate) async fn plan(
         earlier.origins.iter().filter(|it| oldest < it.next_shard).cloned().chain([origin]);
     let origins = Vec::from_iter(origins.map(|it| StreamOrigin { version_on_volumes: None, ..it }));
 
+    let started = Instant::now();
+    // Readers ask for each listed object after this time. An earlier stream that still runs deletes those that expire meanwhile.
+    let reading_horizon = move || horizon.saturating_add(started.elapsed());
     // The earlier stream has deleted objects by its own retention.
     let horizon = horizon.saturating_add(Duration::from_hours((hours - kept).into()));
     let counts = |shard: &&Shard| match shard.state {
@@ -141,7 +145,7 @@ pub(crate) async fn plan(
         async move {
             let uploaded = UploadedShard::read(&folders, None, horizon).await?;
             let what = match what_is_missing(&shard, &uploaded, is_complete) {
-                None => missing_objects(&folders, &uploaded, horizon).await?,
+                None => missing_objects(&folders, &uploaded, reading_horizon).await?,
                 what => what,
             };
             anyhow::Ok(what.map(|what| (shard.id, what)))
@@ -173,12 +177,14 @@ fn what_is_missing(shard: &Shard, uploaded: &UploadedShard, needs_root: bool) ->
 async fn missing_objects(
     folders: &[Folder],
     uploaded: &UploadedShard,
-    horizon: UnixMillis,
+    horizon: impl Fn() -> UnixMillis,
 ) -> Result<Option<String>, TierError> {
     let Some((folder, manifest)) = folders.last().zip(uploaded.machine.manifest()) else {
         return Ok(None);
     };
-    Ok(match &folder.missing_parts(manifest, horizon).await?[..] {
+    let mut missing = folder.missing_parts(manifest, horizon()).await?;
+    missing.retain(|it| horizon() <= it.last_timestamp);
+    Ok(match &missing[..] {
         [] => None,
         [only] => Some(only.error.to_string()),
         [first, more @ ..] => Some(format!("{}, and {} more", first.error, more.len())),
