@@ -360,7 +360,7 @@ pub(crate) async fn serve(
         reconcile(&catalog, manager().with_tiers(Arc::clone(&tiers))).await,
         reconcile(&sources, manager()).await,
         reconcile(&video_media, manager()).await,
-        reconcile(&table_streams, manager().with_tiers(tiers)).await,
+        reconcile(&table_streams, manager().with_tiers(Arc::clone(&tiers))).await,
         hidden_streams::start(Arc::clone(&videos.catalog), video_media, Arc::clone(&keys), false),
         hidden_streams::start(
             Arc::clone(&account.catalogs.lease_tables),
@@ -472,7 +472,8 @@ pub(crate) async fn serve(
     applications.stop().await;
     delivering.stop().await;
     reconciling.iter().for_each(tokio::task::JoinHandle::abort);
-    engine.flush().await;
+    let streams = catalog.list(None, usize::MAX);
+    tokio::join!(engine.flush(), tiers.flush_roots(&streams));
     engine.shutdown().await;
     tracing::info!("stopped");
     Ok(StoppedServer { data_dir: args.data_dir, _lock: lock })

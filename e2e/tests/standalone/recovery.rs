@@ -48,6 +48,12 @@ fn copy(site: &Site, from: &str, to: &str) {
     );
 }
 
+fn abandoning(manifest: &str, shard: u32) -> String {
+    let annotated =
+        format!("{{name: clicks, annotations: {{leat.dev/abandon-shards: '{shard}'}}}}");
+    manifest.replace("{name: clicks}", &annotated)
+}
+
 fn data(records: &[Value]) -> Vec<&str> {
     records.iter().map(|record| record["data"].as_str().unwrap()).collect()
 }
@@ -308,8 +314,7 @@ async fn a_retained_stream_comes_back_whole_or_names_what_is_missing() {
     let restore = manifest(&format!("restoreFrom: {}", folder.file_name().unwrap().display()));
     let third = site.start("third", "first");
     check_waits(&third, &restore, "shardId-000000000001: its root is missing");
-    let annotated = "{name: clicks, annotations: {leat.dev/abandon-shards: '1'}}";
-    apply(&third, &restore.replace("{name: clicks}", annotated));
+    apply(&third, &abandoning(&restore, 1));
     assert_eq!(records(&third), all);
 }
 
@@ -326,8 +331,30 @@ fn a_restore_waits_for_an_object_that_its_root_lists_or_goes_on_without_it() {
     fs::remove_file(&lost).unwrap();
     let (leat, restore) = (site.start("second", "first"), stream(NEVER, "restoreFrom: clicks"));
     check_waits(&leat, &restore, &format!("{} is missing", lost.file_name().unwrap().display()));
-    let annotated = "{name: clicks, annotations: {leat.dev/abandon-shards: '0'}}";
-    apply(&leat, &restore.replace("{name: clicks}", annotated));
+    apply(&leat, &abandoning(&restore, 0));
+    assert_eq!(data(&records(&leat)), [numbers(0..10), numbers(20..30)].concat());
+}
+
+#[test]
+fn a_copy_that_has_lost_a_root_is_not_restored_with_the_later_records_of_its_original() {
+    let site = Site::new();
+    let original = site.start("original", "original");
+    apply(&original, &stream(NEVER, "shardCount: 1"));
+    put(&original, 0..10);
+    original.stop().unwrap();
+    let of_original = site.folders();
+    copy(&site, "original", "copy");
+    for (name, new) in [("original", 10..20), ("copy", 20..30)] {
+        let leat = site.start(name, name);
+        put(&leat, new);
+        leat.stop().unwrap();
+    }
+    let folder = site.folders().into_iter().find(|it| !of_original.contains(it)).unwrap();
+    fs::remove_dir_all(folder.join("00000000/root")).unwrap();
+    let restore = stream(NEVER, &format!("restoreFrom: {}", folder.file_name().unwrap().display()));
+    let leat = site.start("restored", "original");
+    check_waits(&leat, &restore, "shardId-000000000000: its root is missing");
+    apply(&leat, &abandoning(&restore, 0));
     assert_eq!(data(&records(&leat)), [numbers(0..10), numbers(20..30)].concat());
 }
 

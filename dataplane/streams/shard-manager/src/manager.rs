@@ -26,6 +26,7 @@ use crate::folders::StreamFolders;
 use crate::former_streams;
 use crate::keyring::{has_newest_key, keyring, keyring_of_restored};
 use crate::restore::{self, RestorePlan};
+use crate::restore_source::read_root;
 use crate::table_backup::{self, TableBackups};
 use crate::tiers::Tiers;
 use crate::uploaded_shard::UploadedShard;
@@ -127,9 +128,15 @@ impl ShardManager {
         if stream.origin_of(shard).filter(needs_bucket).is_none() {
             return Ok(FirstHead::default());
         }
-        let folders = self.folders(stream)?.of_shard(&stream.origins, shard);
-        let horizon = self.tiers()?.horizon(stream);
-        let mut machine = UploadedShard::read(&folders, None, horizon).await?.machine.restored();
+        let (all, horizon) = (self.folders(stream)?, self.tiers()?.horizon(stream));
+        let folders = all.of_shard(&stream.origins, shard);
+        // Only the source's root tells where it has closed a shard that it had restored itself.
+        let source = match stream.origins.last().filter(|it| it.version_on_volumes.is_none()) {
+            Some(origin) if 1 < folders.len() => read_root(&all.of(&origin.folder)).await?,
+            _ => None,
+        };
+        let earlier = source.as_ref().and_then(|(it, _)| it.shards.get(shard));
+        let mut machine = UploadedShard::read(&folders, earlier, horizon).await?.machine.restored();
         if stream.settings.abandoned_shards.contains(&shard)
             && let Some((folder, manifest)) = folders.last().zip(machine.manifest())
         {

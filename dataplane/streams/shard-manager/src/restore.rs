@@ -143,7 +143,7 @@ pub(crate) async fn plan(
     let checks = earlier.shards.shards().iter().filter(counts).map(|shard| {
         let (shard, folders) = (shard.clone(), folders.of_shard(&origins, shard.id));
         async move {
-            let uploaded = UploadedShard::read(&folders, None, horizon).await?;
+            let uploaded = UploadedShard::read(&folders, Some(&shard), horizon).await?;
             let what = match what_is_missing(&shard, &uploaded, is_complete) {
                 None => missing_objects(&folders, &uploaded, reading_horizon).await?,
                 what => what,

@@ -11,7 +11,8 @@ use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
 use catalog::{DataKey, Phase, Stream};
-use model::{Clock, Offset, ShardId, ShardState, StreamUid, UnixMillis};
+use futures_util::future::join_all;
+use model::{Clock, Offset, ShardId, StreamUid, UnixMillis};
 use resource_rules::delivery::Bucket;
 use resource_rules::tiered_storage::{StreamFields, TierSettings};
 use resources::tiered_storage::TieredStorage;
@@ -24,6 +25,9 @@ use crate::former_shards::FormerShards;
 use crate::restore::describe;
 use crate::retry::retry;
 use crate::uploaded_shard::UploadedShard;
+
+/// A bucket that does not answer must not prevent a stop.
+const ROOT_FLUSH_MAX: Duration = Duration::from_secs(10);
 
 const TABLES_FOLDER: &str = "lease-tables/";
 
@@ -128,11 +132,7 @@ impl Tiers {
         };
         let mut all = vec![options.root_folder().clone()];
         all.extend(folders.of_shard(&stream.origins, shard));
-        let closed_end = stream.shards.get(shard).and_then(|it| match it.state {
-            ShardState::Closed { end, .. } => Some(end),
-            _ => None,
-        });
-        UploadedShard::read(&all, closed_end, self.horizon(stream)).await.map(Some)
+        UploadedShard::read(&all, stream.shards.get(shard), self.horizon(stream)).await.map(Some)
     }
 
     /// Returns the offset up to which the bucket has all records of `uploaded` from `from` on.
@@ -219,6 +219,23 @@ impl Tiers {
             Some(root) => write_root(root, root_version(stream)).await,
             None => Ok(()),
         }
+    }
+
+    /// Stores the outdated roots of these streams before a stop. A restore finds only the shards in such a root.
+    pub async fn flush_roots(&self, streams: &[Arc<Stream>]) {
+        let is_outdated = |stream: &&Arc<Stream>| {
+            let roots = self.roots.lock().unwrap_or_else(PoisonError::into_inner);
+            let stored = roots.get(&stream.uid).filter(|it| it.task.is_finished());
+            stream.phase != Phase::Deleting
+                && self.root(stream).as_ref() != stored.map(|it| &it.goal)
+        };
+        let store = async |stream: &Stream| {
+            let stored = tokio::time::timeout(ROOT_FLUSH_MAX, self.store_root_now(stream)).await;
+            if let Err(error) = stored.unwrap_or_else(|late| Err(late.into())) {
+                tracing::warn!(stream = %stream.name, "stopping before the bucket has the list of shards: {error:#}");
+            }
+        };
+        join_all(streams.iter().filter(is_outdated).map(|it| store(it))).await;
     }
 
     /// Deletes the objects of expired shards in the background, or all objects of a deleted stream. Returns true once there

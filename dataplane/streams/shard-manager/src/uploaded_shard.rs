@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use anyhow::Context;
-use model::{Offset, UnixMillis};
+use model::{Offset, Shard, ShardState, UnixMillis};
 use shard::StateMachine;
 use tier::{Folder, TierError};
 
@@ -18,22 +18,28 @@ pub struct UploadedShard {
 
 impl UploadedShard {
     /// `folders` are those of the shard in each stream that has run it, the newest first. Records from before `horizon` have
-    /// expired. `closed_end` is the end of a closed shard, if the caller knows it.
+    /// expired. `shard` is the entry in the newest of these streams, if the caller knows it.
     pub(crate) async fn read(
         folders: &[Folder],
-        closed_end: Option<Offset>,
+        shard: Option<&Shard>,
         horizon: UnixMillis,
     ) -> anyhow::Result<UploadedShard> {
+        let closed_end = shard.and_then(|it| match it.state {
+            ShardState::Closed { end, .. } => Some(end),
+            _ => None,
+        });
         let mut root = None;
-        for folder in folders {
+        for (age, folder) in folders.iter().enumerate() {
             match folder.read_root().await {
                 Ok(None) | Err(TierError::Damaged(_)) => {}
                 Ok(Some(bytes)) => {
-                    root = Some(
-                        StateMachine::from_root(&bytes)
-                            .with_context(|| format!("the root of {folder}"))?,
-                    );
-                    break;
+                    let found = StateMachine::from_root(&bytes)
+                        .with_context(|| format!("the root of {folder}"))?;
+                    // An earlier stream may have continued the shard after a later one had closed it.
+                    if age == 0 || closed_end.is_none_or(|end| found.uploaded_end() <= end) {
+                        root = Some(found);
+                        break;
+                    }
                 }
                 Err(error) => return Err(error.into()),
             }
