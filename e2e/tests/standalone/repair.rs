@@ -3,6 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use aws_sdk_kinesis::types::StreamStatus;
 use e2e::{Leat, Start};
 use rand::RngExt;
 use serde_json::Value;
@@ -99,6 +100,9 @@ async fn all_readers_get_exactly_the_records_that_a_repair_does_not_report_as_lo
 
     let leat = Leat::start(&Start::on(data)).unwrap();
     let client = rust_sdk(&leat.endpoint());
+    // A server that is ready has given children to the shards that the repair closed.
+    let listed = client.list_streams().send().await.unwrap().stream_summaries;
+    assert_eq!(listed.unwrap()[0].stream_status, StreamStatus::Active);
     let is_in = |ranges: &[(String, String)], number| {
         ranges.iter().any(|it| (&it.0..=&it.1).contains(&number))
     };

@@ -13,6 +13,7 @@ use futures_util::future::join_all;
 use model::{Clock, LogState, LogStates, ReshardStep, ShardId, ShardMap, ShardState, StreamUid};
 use shard::{ShardKey, Unavailable};
 use shard_log::{LogId, OpenMode};
+use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 
 use crate::manager::ShardManager;
@@ -22,6 +23,8 @@ const RETRY_PAUSE: Duration = Duration::from_secs(1);
 const BUCKET_RETRY_PAUSE: Duration = Duration::from_secs(3);
 /// The interval between two searches for shards whose records have all expired.
 const EXPIRY_PAUSE: Duration = Duration::from_secs(60);
+/// A stream whose steps take longer than this does not hold up the start any further.
+const FIRST_PASS_WAIT_MAX: Duration = Duration::from_secs(5);
 
 pub struct Reconciler {
     steps: Steps,
@@ -68,25 +71,33 @@ impl Reconciler {
         Reconciler { steps, background: HashMap::new() }
     }
 
-    /// Opens the existing shards, then follows the catalog in the background.
+    /// Opens the existing shards and finishes what is under way, then follows the catalog in the background.
+    ///
+    /// After a repair or in a backup, shards get children first. Until they have them, the stream refuses every change.
     pub async fn start(mut self) -> JoinHandle<()> {
         let streams = self.steps.catalog.list(None, usize::MAX);
         join_all(streams.iter().map(|stream| self.steps.open_existing(stream))).await;
-        tokio::spawn(async move { self.run().await })
+        let (first_pass, has_passed) = oneshot::channel();
+        let task = tokio::spawn(async move { self.run(first_pass).await });
+        let _ = tokio::time::timeout(FIRST_PASS_WAIT_MAX, has_passed).await;
+        task
     }
 
-    async fn run(&mut self) {
+    async fn run(&mut self, first_pass: oneshot::Sender<()>) {
         let mut changes = self.steps.catalog.changes();
+        changes.mark_unchanged();
+        let mut failed = self.reconcile_all().await;
+        let _ = first_pass.send(());
         let mut expiry = tokio::time::interval(EXPIRY_PAUSE);
         loop {
-            changes.mark_unchanged();
-            let failed = self.reconcile_all().await;
             let retry = tokio::time::sleep(RETRY_PAUSE);
             tokio::select! {
                 changed = changes.changed() => if changed.is_err() { return },
                 _ = expiry.tick() => self.steps.remove_expired().await,
                 () = retry, if failed => {}
             }
+            changes.mark_unchanged();
+            failed = self.reconcile_all().await;
         }
     }
 
