@@ -1,5 +1,4 @@
-//! Writes objects, and compresses the data immediately, so that only compressed bytes are in memory. The same
-//! input results in the same object.
+//! Writes objects, and compresses the data as soon as that saves memory. The same input results in the same object.
 
 use std::io::{self, Write};
 
@@ -16,6 +15,10 @@ pub const OBJECT_BYTES_MAX: u64 = u32::MAX as u64 - 1;
 
 /// The default of the library.
 const ZSTD_LEVEL: i32 = 3;
+/// The memory of an encoder at this level: its window, its tables and its buffers.
+const ZSTD_ENCODER_BYTES: usize = 3_584 << 10;
+
+type ZstdEncoder = zstd::stream::write::Encoder<'static, Vec<u8>>;
 
 pub struct ObjectWriter {
     body: Body,
@@ -27,7 +30,9 @@ enum Body {
     Gzip(GzEncoder<Vec<u8>>),
     Zip(Zip),
     Snappy(Box<SnappyWriter>),
-    Zstd(Box<zstd::stream::write::Encoder<'static, Vec<u8>>>),
+    /// Data that takes less memory than its encoder would.
+    BeforeZstd(Vec<u8>),
+    Zstd(Box<ZstdEncoder>),
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -41,9 +46,8 @@ pub enum WriteError {
 }
 
 impl ObjectWriter {
-    /// # Errors
-    /// `Compress` when the library has no memory.
-    pub fn new(compression: ObjectCompression) -> Result<ObjectWriter, WriteError> {
+    #[must_use]
+    pub fn new(compression: ObjectCompression) -> ObjectWriter {
         let body = match compression {
             ObjectCompression::Uncompressed => Body::Plain(Vec::new()),
             ObjectCompression::Gzip => {
@@ -56,12 +60,9 @@ impl ObjectWriter {
             ObjectCompression::HadoopSnappy => {
                 Body::Snappy(Box::new(SnappyWriter::new(SnappyFormat::Hadoop)))
             }
-            ObjectCompression::Zstd => {
-                let encoder = zstd::stream::write::Encoder::new(Vec::new(), ZSTD_LEVEL);
-                Body::Zstd(Box::new(encoder.map_err(WriteError::Compress)?))
-            }
+            ObjectCompression::Zstd => Body::BeforeZstd(Vec::new()),
         };
-        Ok(ObjectWriter { body, raw_len: 0 })
+        ObjectWriter { body, raw_len: 0 }
     }
 
     /// # Errors
@@ -71,8 +72,13 @@ impl ObjectWriter {
         if OBJECT_BYTES_MAX < raw_len {
             return Err(WriteError::Full);
         }
+        if let Body::BeforeZstd(held) = &self.body
+            && ZSTD_ENCODER_BYTES < held.len() + bytes.len()
+        {
+            self.body = Body::Zstd(Box::new(begin_zstd(held).map_err(WriteError::Compress)?));
+        }
         match &mut self.body {
-            Body::Plain(held) => {
+            Body::Plain(held) | Body::BeforeZstd(held) => {
                 held.extend_from_slice(bytes);
                 Ok(())
             }
@@ -97,15 +103,15 @@ impl ObjectWriter {
         self.raw_len == 0
     }
 
-    /// Returns the number of compressed bytes, without the data that the compressor still buffers.
+    /// The memory of the content. Among the compressors, it includes only that of ZSTD, which is ten times as large as the others.
     #[must_use]
-    pub fn len(&self) -> usize {
+    pub fn memory_bytes(&self) -> usize {
         match &self.body {
-            Body::Plain(held) => held.len(),
+            Body::Plain(held) | Body::BeforeZstd(held) => held.len(),
             Body::Gzip(encoder) => encoder.get_ref().len(),
             Body::Zip(zip) => zip.len(),
             Body::Snappy(writer) => writer.len(),
-            Body::Zstd(encoder) => encoder.get_ref().len(),
+            Body::Zstd(encoder) => ZSTD_ENCODER_BYTES + encoder.get_ref().len(),
         }
     }
 
@@ -120,11 +126,17 @@ impl ObjectWriter {
             Body::Gzip(encoder) => encoder.finish(),
             Body::Zip(zip) => return zip.finish(file_name(key)).map_err(WriteError::Compress),
             Body::Snappy(writer) => writer.finish(),
+            Body::BeforeZstd(held) => begin_zstd(&held).and_then(ZstdEncoder::finish),
             Body::Zstd(encoder) => encoder.finish(),
         }
         .map(Bytes::from)
         .map_err(WriteError::Compress)
     }
+}
+
+fn begin_zstd(bytes: &[u8]) -> io::Result<ZstdEncoder> {
+    let mut encoder = ZstdEncoder::new(Vec::new(), ZSTD_LEVEL)?;
+    encoder.write_all(bytes).map(|()| encoder)
 }
 
 /// Returns the Content-Encoding of objects with this compression. The names are AWS's, and the registered name of

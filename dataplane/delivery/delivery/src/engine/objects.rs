@@ -150,7 +150,7 @@ impl ObjectSeries {
                 ObjectContent::Records(Some(converter)) => {
                     Writer::Columns(Box::new(converter.begin()?))
                 }
-                _ => Writer::Text(ObjectWriter::new(to.compression)?),
+                _ => Writer::Text(ObjectWriter::new(to.compression)),
             };
             self.filling = Some(PartialObject { key, writer, source_bytes: 0, records: 0 });
         }
@@ -183,7 +183,7 @@ impl ObjectSeries {
 
     pub(crate) fn memory_bytes(&self) -> usize {
         self.filling.as_ref().map_or(0, |object| match &object.writer {
-            Writer::Text(writer) => WRITER_BYTES + writer.len(),
+            Writer::Text(writer) => WRITER_BYTES + writer.memory_bytes(),
             Writer::Columns(file) => WRITER_BYTES + file.memory_bytes(),
         })
     }

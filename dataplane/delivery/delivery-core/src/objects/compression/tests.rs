@@ -16,14 +16,14 @@ const ALL: [ObjectCompression; 6] = [
 ];
 
 fn write(compression: ObjectCompression, pushes: &[&[u8]]) -> Bytes {
-    let mut writer = ObjectWriter::new(compression).unwrap();
+    let mut writer = ObjectWriter::new(compression);
     for bytes in pushes {
         writer.push(bytes).unwrap();
     }
     assert_eq!(writer.raw_len(), pushes.iter().map(|bytes| bytes.len() as u64).sum::<u64>());
-    let held = writer.len();
+    let held = writer.memory_bytes();
     let object = writer.finish("data/2026/02/03/04/clicks-1.zip").unwrap();
-    assert!(held <= object.len());
+    assert!(held <= object.len() || compression == ObjectCompression::Zstd);
     object
 }
 
@@ -148,10 +148,33 @@ fn compressed_objects_have_the_content_encodings_of_aws() {
 fn only_compressed_bytes_are_in_memory() {
     let text = "{\"customer\": 42}\n".repeat(50_000).into_bytes();
     for compression in ALL.into_iter().filter(|it| *it != ObjectCompression::Uncompressed) {
-        let mut writer = ObjectWriter::new(compression).unwrap();
+        let mut writer = ObjectWriter::new(compression);
         (0..20).for_each(|_| writer.push(&text).unwrap());
-        assert!(writer.len() < text.len() * 2, "{compression:?}: {}", writer.len());
+        let encoder = if compression == ObjectCompression::Zstd { ZSTD_ENCODER_BYTES } else { 0 };
+        let held = writer.memory_bytes() - encoder;
+        assert!(held < text.len() * 2, "{compression:?}: {held}");
     }
+}
+
+#[test]
+fn zstd_takes_no_encoder_for_less_data_and_counts_it_in_full() {
+    let text = "{\"customer\": 42}\n".repeat(50_000).into_bytes();
+    let mut writer = ObjectWriter::new(ObjectCompression::Zstd);
+    for pushed in 1..=6 {
+        writer.push(&text).unwrap();
+        let least = ZSTD_ENCODER_BYTES.min(pushed * text.len());
+        assert!((least..least + 10_000).contains(&writer.memory_bytes()), "{pushed}");
+    }
+    assert!(read(ObjectCompression::Zstd, &writer.finish("").unwrap()) == text.repeat(6));
+
+    let mut context = zstd::zstd_safe::CCtx::create();
+    context.init(ZSTD_LEVEL).unwrap();
+    let mut input = zstd::zstd_safe::InBuffer::around(b"a");
+    let mut output = Vec::with_capacity(64);
+    context
+        .compress_stream(&mut zstd::zstd_safe::OutBuffer::around(&mut output), &mut input)
+        .unwrap();
+    assert!(context.sizeof().abs_diff(ZSTD_ENCODER_BYTES) < 256 << 10, "{}", context.sizeof());
 }
 
 #[test]
@@ -167,7 +190,7 @@ fn the_timestamps_of_zip_and_gzip_are_fixed() {
 #[test]
 fn the_file_in_an_archive_is_named_after_its_object() {
     let check = |key: &str, want: &str| {
-        let object = ObjectWriter::new(ObjectCompression::Zip).unwrap().finish(key).unwrap();
+        let object = ObjectWriter::new(ObjectCompression::Zip).finish(key).unwrap();
         let archive = zip::ZipArchive::new(Cursor::new(object)).unwrap();
         assert_eq!(archive.name_for_index(0).unwrap().unwrap(), want);
     };
@@ -179,7 +202,7 @@ fn the_file_in_an_archive_is_named_after_its_object() {
 
 #[test]
 fn a_full_object_accepts_no_more_bytes() {
-    let mut writer = ObjectWriter::new(ObjectCompression::Zip).unwrap();
+    let mut writer = ObjectWriter::new(ObjectCompression::Zip);
     writer.raw_len = OBJECT_BYTES_MAX;
     assert!(matches!(writer.push(b"a"), Err(WriteError::Full)));
     assert!(matches!(writer.push(b""), Ok(())));

@@ -329,7 +329,7 @@ async fn parquet_files_are_merged_as_parquet() {
 #[tokio::test]
 async fn snappy_objects_are_joined_with_those_of_the_same_format() {
     let store: Arc<dyn ObjectStore> = Arc::new(InMemory::new());
-    let mut writer = ObjectWriter::new(ObjectCompression::Snappy).unwrap();
+    let mut writer = ObjectWriter::new(ObjectCompression::Snappy);
     writer.push(b"a line\n").unwrap();
     let for_java = writer.finish("").unwrap();
     // The beginning of the framing format, which earlier versions wrote.
