@@ -25,6 +25,9 @@ use crate::kinds::{Manifests, new_entry};
 use crate::services::manifests::ManifestFile;
 use crate::usable_fields::{POD_FIELDS, works_in_standalone};
 
+/// The messages about a file that name their line. To find a line, the file is parsed again.
+const LINES_MAX: usize = 20;
+
 /// The timeout for applied streams to become ACTIVE.
 const SETTLE_WAIT_MAX: Duration = Duration::from_secs(30);
 /// The catalog does not report the errors of restores.
@@ -66,20 +69,25 @@ pub(super) fn parse(
             errors.extend(wrong.iter().map(|error| format!("{path}: {error}")));
             Vec::new()
         });
+        let mut lines = 0..LINES_MAX;
+        let mut place = |number, field: &str| {
+            let line = lines.next().and_then(|_| Manifest::line_of(&yaml, number, field));
+            line.map_or_else(|| path.clone(), |line| format!("{path}: line {line}"))
+        };
         for (number, manifest) in manifests.into_iter().enumerate() {
             let resource = format!("{}/{}", manifest.kind(), manifest.name());
             if let Some(earlier) =
                 earlier_files.insert((manifest.kind(), stored_name(&manifest).to_owned()), path)
             {
-                let line = Manifest::line_of(&yaml, number, "metadata.name").unwrap_or(1);
+                let place = place(number, "metadata.name");
                 wanted.warnings.push(format!(
-                    "{path}: line {line}: {resource}: an earlier resource in {earlier} has the same name, and this one \
+                    "{place}: {resource}: an earlier resource in {earlier} has the same name, and this one \
                      overrides it; rename or remove one of the two"
                 ));
             }
             for error in wanted.take(manifest).err().unwrap_or_default() {
-                let line = Manifest::line_of(&yaml, number, &error.field).unwrap_or(1);
-                errors.push(format!("{path}: line {line}: {resource}: {error}"));
+                let place = place(number, &error.field);
+                errors.push(format!("{place}: {resource}: {error}"));
             }
         }
     }

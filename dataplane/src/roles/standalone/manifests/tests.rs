@@ -158,3 +158,18 @@ fn each_example_is_accepted_or_its_first_line_says_why_not() {
         assert_eq!(error.is_some(), is_excused, "{}: {error:?}", file.display());
     }
 }
+
+#[test]
+fn all_errors_of_a_long_file_are_listed_and_the_first_have_lines() {
+    let stream = |at| {
+        format!(
+            "apiVersion: leat.dev/v1alpha1\nkind: Stream\nmetadata: {{name: s{at}}}\nspec: {{shardCount: 0}}\n---\n"
+        )
+    };
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, String::from_iter((0..1_000).map(stream))).unwrap();
+    let error = read(&[file.path().to_owned()]).err().unwrap().to_string();
+    assert_eq!(error.matches("spec.shardCount").count(), 1_000);
+    assert_eq!(error.matches(": line ").count(), LINES_MAX);
+    assert!(error.contains(": line 99: stream/s19: "), "{error}");
+}
