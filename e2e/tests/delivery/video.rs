@@ -32,6 +32,7 @@ spec:
       sampling: {{intervalMilliseconds: 200}}
       lines: [{{name: door, start: {{xPercent: 50, yPercent: 0}}, end: {{xPercent: 50, yPercent: 100}}}}]
   alerts:
+    - {{name: unheard, webhook: {{url: 'http://127.0.0.1:1/'}}}}
     - {{name: visitor, secondsMin: 1, stream: {{name: alerts}}, webhook: {{url: 'http://127.0.0.1:{port}/'}}}}
   notifications: {{stream: {{name: detections}}}}
   imageGeneration: {{s3: {{bucket: lake, endpoint: S3, prefix: images/, {CREDENTIALS}}}}}
@@ -39,7 +40,7 @@ spec:
     );
     let leat = site.leat(&yaml);
     site.python(&leat, "video/video_analysis.py", &[&port.to_string()]);
-    leat.stop().unwrap();
+    assert!(leat.stop().unwrap().contains("waiting for the webhook"));
 }
 
 #[test]

@@ -173,8 +173,14 @@ fn tagged(context: &Context, stream: &VideoStream, arn: &str) -> Tagged {
     let account = &context.account;
     Tagged {
         arn: arn.to_owned(),
-        receivers: notifications
-            .map(|it| Receivers::new(environment, it.stream.as_ref(), it.webhook.as_ref())),
+        receivers: notifications.map(|it| {
+            Receivers::new(
+                environment,
+                stream.name.as_str(),
+                it.stream.as_ref(),
+                it.webhook.as_ref(),
+            )
+        }),
         images: images.map(|it| Images::new(account, stream.name.as_str(), it)),
     }
 }

@@ -71,13 +71,13 @@ impl Detectors {
         settings: &[&Detector],
     ) -> Result<Detectors, InvalidDetector> {
         let (environment, spec) = (&shared.context.environment, &shared.stream.spec);
-        let notifications = spec.notifications.as_ref();
+        let (name, notifications) = (shared.stream.name.as_str(), spec.notifications.as_ref());
         let run = |settings: &&Detector| {
             let detection = Detection::new(settings)?;
             let default = || notifications.and_then(|it| it.stream.as_ref());
             let stream = settings.stream.as_ref().or_else(default);
             let webhook = notifications.and_then(|it| it.webhook.as_ref());
-            let receivers = Receivers::new(environment, stream, webhook);
+            let receivers = Receivers::new(environment, name, stream, webhook);
             let meter = LevelMeter::new(interval_ms(settings.sampling.as_ref()));
             Ok(RunningDetector {
                 settings: (*settings).clone(),
@@ -98,11 +98,13 @@ impl Detectors {
             footage: Footage::default(),
             decoding: Decoding::default(),
             reporter: Reporter {
-                name: shared.stream.name.to_string(),
+                name: name.to_owned(),
                 arn: shared.arn.to_owned(),
                 alerts: Arc::clone(shared.alerts),
                 alert_receivers: alerts
-                    .map(|it| Receivers::new(environment, it.stream.as_ref(), it.webhook.as_ref()))
+                    .map(|it| {
+                        Receivers::new(environment, name, it.stream.as_ref(), it.webhook.as_ref())
+                    })
                     .collect(),
             },
             skipped: None,

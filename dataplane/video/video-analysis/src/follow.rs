@@ -17,6 +17,7 @@ use crate::detectors::{Detectors, Found};
 use crate::receivers::Sender;
 use crate::status::{StatusReport, Waiting};
 use crate::tagged::Tagged;
+use crate::webhook::{Post, Unfinished};
 
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 /// How long a part waits for a fragment before it reports that it is not behind.
@@ -75,7 +76,8 @@ impl Part {
         if let Work::Detectors(detectors) = &self.work {
             self.with_detectors(detectors, Detectors::prepare).await;
         }
-        let (mut waited, mut last) = (Duration::ZERO, None);
+        let (mut waited, mut last) = (Duration::ZERO, None::<StoredFragment>);
+        let mut unfinished = Unfinished::new();
         loop {
             let next = reader.next(WAIT).await?;
             let expired = reader.take_expired();
@@ -89,10 +91,16 @@ impl Part {
                 if IDLE <= waited {
                     self.end_decoder();
                     if let (Work::Detectors(detectors), Some(last)) = (&self.work, last.take()) {
+                        let ended = last.clone();
                         let found =
-                            self.with_detectors(detectors, move |it, _| it.end_people(&last));
-                        self.send_found(found.await.unwrap_or_default()).await;
+                            self.with_detectors(detectors, move |it, _| it.end_people(&ended));
+                        unfinished
+                            .add(last, self.send_found(found.await.unwrap_or_default()).await)
+                            .await;
                     }
+                }
+                if let Some(finished) = unfinished.take_finished() {
+                    reader.finish(&finished).await?;
                 }
                 continue;
             };
@@ -100,10 +108,15 @@ impl Part {
             let fragment = Arc::new(fragment);
             let arrived = UnixMillis(fragment.server_ms + fragment.length_ms);
             self.status.update(|status| status.waiting_since = Some(arrived));
-            self.process(&fragment).await;
-            reader.finish(&fragment).await?;
+            let posts = self.process(&fragment).await;
             // Only its number and its times are needed later.
-            last.insert(Arc::unwrap_or_clone(fragment)).bytes = Vec::new();
+            let mut fragment = Arc::unwrap_or_clone(fragment);
+            fragment.bytes = Vec::new();
+            last = Some(fragment.clone());
+            unfinished.add(fragment, posts).await;
+            if let Some(finished) = unfinished.take_finished() {
+                reader.finish(&finished).await?;
+            }
             self.status.update(|status| {
                 status.fragments += 1;
                 status.error = None;
@@ -130,24 +143,24 @@ impl Part {
         }
     }
 
-    /// Analyses a fragment, and returns when all results have been accepted.
-    async fn process(&self, fragment: &Arc<StoredFragment>) {
+    /// Analyses a fragment, and returns when all results have been accepted, except by webhooks.
+    async fn process(&self, fragment: &Arc<StoredFragment>) -> Vec<Post> {
         match &self.work {
             Work::Detectors(detectors) => {
                 let fragment = Arc::clone(fragment);
                 let found = self
                     .with_detectors(detectors, move |it, waiting| it.analyse(&fragment, waiting));
-                self.send_found(found.await.unwrap_or_default()).await;
+                self.send_found(found.await.unwrap_or_default()).await
             }
             Work::Tagged(tagged, bucket) => {
-                let Ok(parsed) = Fragment::parse(&fragment.bytes) else { return };
+                let Ok(parsed) = Fragment::parse(&fragment.bytes) else { return Vec::new() };
                 let notifications = {
                     let mut tagged = tagged.lock().unwrap_or_else(PoisonError::into_inner);
                     tagged.advance(fragment, &parsed.tags);
                     tagged.notifications(fragment, &parsed.tags)
                 };
                 if parsed.tags.is_empty() {
-                    return;
+                    return Vec::new();
                 }
                 let (made, fragment) = (Arc::clone(tagged), Arc::clone(fragment));
                 let make = move || {
@@ -163,7 +176,7 @@ impl Part {
                         tokio::time::sleep(RETRY_PAUSE).await;
                     }
                 }
-                self.sender().send(notifications).await;
+                self.sender().send(notifications).await
             }
             Work::Copy(bucket) => {
                 while let Err(why) = bucket.write(fragment).await {
@@ -171,6 +184,7 @@ impl Part {
                     self.status.set_error(self.stream.name.as_str(), &self.name, error);
                     tokio::time::sleep(RETRY_PAUSE).await;
                 }
+                Vec::new()
             }
         }
     }
@@ -184,7 +198,7 @@ impl Part {
         }
     }
 
-    async fn send_found(&self, found: Found) {
+    async fn send_found(&self, found: Found) -> Vec<Post> {
         let detections = found.messages.len() as u64;
         for alert in &found.alerts {
             let alerts = self.stream.spec.alerts.as_deref().unwrap_or_default();
@@ -194,8 +208,9 @@ impl Part {
                 (self.context.announce)(&self.stream, &rule.name, &text);
             }
         }
-        self.sender().send(found.messages).await;
+        let posts = self.sender().send(found.messages).await;
         self.status.update(|status| status.detections += detections);
+        posts
     }
 
     async fn with_detectors<T: Send + 'static>(

@@ -11,7 +11,7 @@
 //!
 //! Each part of an analysis reads fragments at its own pace, so that a model server that does not respond delays no other
 //! detector, and never the producers. The position moves on when the results of a fragment have been accepted. After a crash,
-//! the results of one fragment can therefore repeat.
+//! the results of one fragment can therefore repeat, or of those that waited for a webhook.
 
 mod amazon;
 mod analysis;
@@ -33,6 +33,7 @@ mod status;
 mod tagged;
 mod tasks;
 mod warm_storage;
+mod webhook;
 
 pub use context::{Announce, Context};
 pub use tasks::VideoTasks;

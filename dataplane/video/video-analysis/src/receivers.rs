@@ -6,34 +6,38 @@ use std::time::Duration;
 use bytes::Bytes;
 use connectors::{Environment, HttpService, StreamError, StreamRecord, records_per_request};
 use resources::pods::StreamRef;
-use resources::video_stream::Webhook;
-use tokio::time::Instant;
+use resources::video_stream::Webhook as WebhookSpec;
 
 use crate::status::StatusReport;
+use crate::webhook::{Post, Webhook};
 
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 const WEBHOOK_TIMEOUT: Duration = Duration::from_secs(10);
-/// After this time, the messages about a fragment are dropped, because the analysis cannot wait for ever.
-const WEBHOOK_MAX: Duration = Duration::from_secs(30);
 const WEBHOOK_REPLY_MAX: usize = 64 << 10;
 
 /// Where records go.
 #[derive(Clone, Default)]
 pub(crate) struct Receivers {
     stream: Option<String>,
-    webhook: Option<Arc<HttpService>>,
+    webhook: Option<Webhook>,
 }
 
 impl Receivers {
     pub(crate) fn new(
         environment: &Environment,
+        video_stream: &str,
         stream: Option<&StreamRef>,
-        webhook: Option<&Webhook>,
+        webhook: Option<&WebhookSpec>,
     ) -> Receivers {
-        let connect = |webhook: &Webhook| {
+        let connect = |webhook: &WebhookSpec| {
             let (token, tls) = (webhook.token_ref.as_ref(), webhook.tls.as_ref());
             let service = HttpService::new(environment, &webhook.url, token, tls, WEBHOOK_TIMEOUT);
-            Arc::new(service)
+            let service = Arc::new(service);
+            Webhook::start(video_stream, move |body| {
+                let service = Arc::clone(&service);
+                let headers = [("content-type", "application/json".to_owned())];
+                async move { service.post("", &headers, body, WEBHOOK_REPLY_MAX).await.map(drop) }
+            })
         };
         Receivers { stream: stream.map(|it| it.name.clone()), webhook: webhook.map(connect) }
     }
@@ -48,7 +52,7 @@ pub(crate) struct Message {
 /// Sends the records of one video stream.
 pub(crate) struct Sender<'a> {
     pub(crate) environment: &'a Environment,
-    pub(crate) status: &'a StatusReport,
+    pub(crate) status: &'a Arc<StatusReport>,
     /// The name of the video stream. It is the partition key of all records, which keeps them in order.
     pub(crate) video_stream: &'a str,
     /// The name of the part of the analysis.
@@ -56,8 +60,8 @@ pub(crate) struct Sender<'a> {
 }
 
 impl Sender<'_> {
-    /// Sends messages. It returns when all Streams have accepted their records.
-    pub(crate) async fn send(&self, messages: Vec<Message>) {
+    /// Sends messages. It returns when all Streams have accepted their records, with the posts to webhooks.
+    pub(crate) async fn send(&self, messages: Vec<Message>) -> Vec<Post> {
         let mut left: &[Message] = &messages;
         while let Some(first) = left.first() {
             let same = left.iter().take_while(|it| it.receivers.stream == first.receivers.stream);
@@ -72,12 +76,13 @@ impl Sender<'_> {
             }
             left = later;
         }
-        let until = Instant::now() + WEBHOOK_MAX;
+        let mut posts = Vec::new();
         for message in messages {
             if let Some(webhook) = &message.receivers.webhook {
-                self.post(webhook, message.record.into(), until).await;
+                posts.push(webhook.send(message.record.into(), self.status).await);
             }
         }
+        posts
     }
 
     async fn put(&self, stream: &str, mut records: Vec<StreamRecord>) {
@@ -109,24 +114,6 @@ impl Sender<'_> {
             }
             refused.extend(rest);
             records = refused;
-        }
-    }
-
-    async fn post(&self, webhook: &HttpService, body: Bytes, until: Instant) {
-        let headers = [("content-type", "application/json".to_owned())];
-        loop {
-            let posted = webhook.post("", &headers, body.clone(), WEBHOOK_REPLY_MAX).await;
-            let Err(failure) = posted else { return };
-            if !failure.is_temporary || until <= Instant::now() {
-                tracing::error!(
-                    video_stream = self.video_stream,
-                    "a notification is lost, because the webhook does not accept it: {failure}"
-                );
-                return;
-            }
-            let error = format!("waiting for the webhook: {failure}");
-            self.status.set_error(self.video_stream, self.part, error);
-            tokio::time::sleep(RETRY_PAUSE).await;
         }
     }
 }

@@ -24,24 +24,34 @@ pub(crate) struct Status {
 
 /// Where a part of an analysis reports its state.
 #[derive(Debug, Default)]
-pub(crate) struct StatusReport(Mutex<Status>);
+pub(crate) struct StatusReport {
+    status: Mutex<Status>,
+    /// Why messages for a webhook wait. The analysis goes on meanwhile, and clears only its own error.
+    webhook_error: Mutex<Option<String>>,
+}
 
 impl StatusReport {
     pub(crate) fn update(&self, change: impl FnOnce(&mut Status)) {
-        change(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner));
+        change(&mut self.status.lock().unwrap_or_else(PoisonError::into_inner));
     }
 
     /// Sets the error, and logs it if it is new.
     pub(crate) fn set_error(&self, stream: &str, part: &str, error: String) {
-        let mut status = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut status = self.status.lock().unwrap_or_else(PoisonError::into_inner);
         if status.error.as_ref() != Some(&error) {
             tracing::warn!(video_stream = stream, part, "analysing video is delayed: {error}");
             status.error = Some(error);
         }
     }
 
+    pub(crate) fn set_webhook_error(&self, error: Option<String>) {
+        *self.webhook_error.lock().unwrap_or_else(PoisonError::into_inner) = error;
+    }
+
     pub(crate) fn get(&self) -> Status {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        let status = self.status.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let of_webhook = self.webhook_error.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        Status { error: status.error.or(of_webhook), ..status }
     }
 }
 
