@@ -301,8 +301,7 @@ pub(crate) struct StandaloneArgs {
     /// Default: 64, adjusted to the memory limit of a container.
     #[arg(long, value_name = "MIB")]
     pub(crate) memory_reads: Option<usize>,
-    /// Memory for concurrent requests and responses, in MiB. One request of unknown size (compressed, or
-    /// with chunked encoding) can use up to 60 MiB more.
+    /// Memory for concurrent requests and responses, in MiB. A request that is larger than its part of this runs alone.
     /// Default: 256, adjusted to the memory limit of a container.
     #[arg(long, value_name = "MIB")]
     pub(crate) memory_requests: Option<usize>,
@@ -475,8 +474,7 @@ pub(crate) struct GatewayArgs {
     /// The region in ARNs.
     #[arg(long, default_value = "us-east-1")]
     pub(crate) region: String,
-    /// Memory for concurrent requests and responses, in MiB. One request of unknown size (compressed, or
-    /// with chunked encoding) can use up to 60 MiB more.
+    /// Memory for concurrent requests and responses, in MiB. A request that is larger than its part of this runs alone.
     /// Default: 256, adjusted to the memory limit of a container.
     #[arg(long, value_name = "MIB")]
     pub(crate) memory_requests: Option<usize>,

@@ -101,7 +101,7 @@ mod tests {
             let stream =
                 it.tail + it.reads + 2 * it.calls + it.replication_sent + it.replication_received;
             let stream = stream + it.receipts;
-            let gateway = it.requests * 17 / 16 + it.lease_tables + it.events + 2 * it.playback;
+            let gateway = it.requests + it.lease_tables + it.events + 2 * it.playback;
             assert!(stream <= limit * 9 / 16 && it.delivery <= limit / 4, "{limit}: {it:?}");
             assert!(stream + it.pack + it.tier <= limit * 25 / 32, "{limit}: {it:?}");
             assert!(gateway <= limit * 7 / 8, "{limit}: {it:?}");

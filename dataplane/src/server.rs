@@ -5,6 +5,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Once};
 use std::time::Duration;
 
+use admission::Client;
+use auth::User;
 use aws_protocol::dispatch::CORS_HEADERS;
 use aws_protocol::{Encoding, RequestId};
 use aws_service::MediaReply;
@@ -18,7 +20,7 @@ use hyper_util::server::graceful::{GracefulShutdown, Watcher};
 use prometheus_client::registry::Registry;
 use telemetry::Readiness;
 use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::{Notify, Semaphore, oneshot};
+use tokio::sync::{Semaphore, oneshot};
 
 use crate::accounts::Accounts;
 use crate::services;
@@ -28,7 +30,7 @@ pub(crate) use console::{Console, PATH as CONSOLE_PATH};
 pub(crate) use dashboard::Dashboards;
 use endpoint::Endpoint;
 pub(crate) use local_clients::{LocalClients, host_name};
-use memory::RequestMemory;
+pub(crate) use memory::RequestMemory;
 use response::{ReplyBody, error, plain, typed};
 pub(crate) use signaling::Channels;
 #[cfg(feature = "kubernetes")]
@@ -65,6 +67,9 @@ const PONG_MAX: Duration = Duration::from_secs(20);
 /// The TCP user timeout: the connection is closed when sent data stays unacknowledged for this time. It is the duration
 /// of a subscription.
 const REPLY_STUCK_MILLIS_MAX: u32 = 300_000;
+/// The bytes that may wait in a socket before they are sent. By default, megabytes of each unread response would wait there,
+/// outside of all budgets, and a slow client would look stalled until it has read them.
+const UNSENT_BYTES_MAX: u32 = 128 << 10;
 /// The timeout for TLS handshakes.
 const HANDSHAKE_MAX: Duration = Duration::from_secs(10);
 
@@ -73,8 +78,7 @@ pub(crate) struct ServerOptions {
     /// `None` if requests need an access key.
     pub(crate) local_clients: Option<LocalClients>,
     pub(crate) tls: Option<EndpointTls>,
-    /// The memory limit for request bodies and responses in progress.
-    pub(crate) memory_bytes_max: usize,
+    pub(crate) memory: RequestMemory,
     pub(crate) readiness: Readiness,
     pub(crate) registry: Arc<Registry>,
     pub(crate) channels: Channels,
@@ -91,20 +95,33 @@ struct ClientInfo {
     is_secure: bool,
 }
 
-/// A connection: its client, and a signal to close it.
+/// A connection: its client, and its part in the sharing of memory, which can close it.
 #[derive(Clone)]
 struct Connection {
     peer: ClientInfo,
-    disconnect: Arc<Notify>,
+    admitted: Arc<admission::Connection>,
 }
 
 impl Connection {
+    /// The sender of a request on this connection.
+    fn client(&self, user: Option<User>) -> Arc<Client> {
+        let (namespace, user) = user.map_or_else(Default::default, |user| {
+            let namespace = user.cluster_user.map(|it| it.namespace.clone());
+            (namespace.or(user.account).unwrap_or_default(), user.name)
+        });
+        Arc::new(Client { namespace, user, connection: Arc::clone(&self.admitted) })
+    }
+
+    fn close(&self) {
+        self.admitted.close();
+    }
+
     /// Closes the connection if the signal comes.
     fn close_on(&self, signal: oneshot::Receiver<()>) {
-        let disconnect = Arc::clone(&self.disconnect);
+        let connection = self.clone();
         tokio::spawn(async move {
             if signal.await.is_ok() {
-                disconnect.notify_one();
+                connection.close();
             }
         });
     }
@@ -129,17 +146,15 @@ pub(crate) struct Server {
     endpoint: Endpoint,
     video: VideoEndpoint,
     signaling: SignalingEndpoint,
-    memory: RequestMemory,
 }
 
 impl Server {
     pub(crate) fn new(options: ServerOptions) -> Server {
-        let services = services::declarations();
-        let memory = RequestMemory::new(options.memory_bytes_max, &services);
-        let endpoint = Endpoint::new(Arc::clone(&options.accounts), services, memory.clone());
+        let (services, memory) = (services::declarations(), options.memory.clone());
+        let endpoint = Endpoint::new(Arc::clone(&options.accounts), services, memory);
         let video = VideoEndpoint { accounts: Arc::clone(&options.accounts) };
         let signaling = SignalingEndpoint::new(&options);
-        Server { options: Arc::new(options), endpoint, video, signaling, memory }
+        Server { options: Arc::new(options), endpoint, video, signaling }
     }
 
     /// Serves until `stop` completes. Then the server reports that it is not ready, and accepts connections for the
@@ -197,9 +212,10 @@ impl Server {
     }
 
     async fn connection(self, socket: TcpStream, peer: ClientInfo, watcher: Watcher) {
-        // Responses are written in one piece, so Nagle's algorithm would only delay them.
+        // Responses are written in large pieces, so Nagle's algorithm would only delay them.
         let _ = socket.set_nodelay(true);
         let _ = rustix::net::sockopt::set_tcp_user_timeout(&socket, REPLY_STUCK_MILLIS_MAX);
+        let _ = socket2::SockRef::from(&socket).set_tcp_notsent_lowat(UNSENT_BYTES_MAX);
         match &self.options.tls {
             None => self.clone().http(socket, peer, watcher).await,
             Some(tls) => {
@@ -225,8 +241,8 @@ impl Server {
         let mut http2 = builder.http2();
         http2.timer(TokioTimer::new()).max_concurrent_streams(256);
         http2.keep_alive_interval(PING_PAUSE).keep_alive_timeout(PONG_MAX);
-        let disconnect = Arc::new(Notify::new());
-        let connection = Connection { peer, disconnect: Arc::clone(&disconnect) };
+        let admitted = admission::Connection::new(peer.ip);
+        let connection = Connection { peer, admitted: Arc::clone(&admitted) };
         // hyper starts the timeout for headers once it knows the HTTP version. `still_silent` covers the time before.
         let silent = Arc::new(AtomicBool::new(true));
         let heard = Arc::clone(&silent);
@@ -246,7 +262,7 @@ impl Server {
             ended = watcher.watch(served) => if let Err(error) = ended {
                 tracing::debug!(error = %error, "connection ended early");
             },
-            () = disconnect.notified() => {}
+            () = admitted.closing() => {}
             () = still_silent(&silent) => tracing::debug!("connection closed: no request came"),
         }
     }
@@ -268,7 +284,7 @@ impl Server {
         let from_browser = request.headers().contains_key(header::ORIGIN);
         let (method, path) = (request.method().clone(), request.uri().path().to_owned());
         let mut response = match (&method, path.as_str()) {
-            (&Method::GET, "/metrics") => self.metrics(),
+            (&Method::GET, "/metrics") => self.metrics(connection),
             (&Method::GET, "/livez") => plain(StatusCode::OK, "ok\n"),
             (&Method::GET, "/readyz") if self.options.readiness.is_ready() => {
                 plain(StatusCode::OK, "ok\n")
@@ -307,16 +323,13 @@ impl Server {
         response
     }
 
-    fn metrics(&self) -> Response<ReplyBody> {
+    fn metrics(&self, connection: &Connection) -> Response<ReplyBody> {
         let Ok(text) = telemetry::metrics_text(&self.options.registry) else {
             return plain(StatusCode::INTERNAL_SERVER_ERROR, "metrics could not be written\n");
         };
-        match self.memory.try_reserve_reply(text.len()) {
-            Some(memory) => {
-                let body = ReplyBody::whole(text.into(), Some(memory));
-                typed(telemetry::METRICS_CONTENT_TYPE, body)
-            }
-            None => {
+        match self.options.memory.hold_reply(&connection.client(None), text.into(), 0) {
+            Ok(body) => typed(telemetry::METRICS_CONTENT_TYPE, body),
+            Err(_) => {
                 plain(StatusCode::SERVICE_UNAVAILABLE, "no memory for the response, try again\n")
             }
         }

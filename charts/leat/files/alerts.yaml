@@ -116,3 +116,9 @@ groups:
     labels: {severity: warning}
     annotations:
       summary: The analysis of a video stream is over a minute behind.
+  - alert: LeatIsOverloaded
+    expr: increase(leat_admission_refused_requests_total[5m]) > 0
+    for: 10m
+    labels: {severity: warning}
+    annotations:
+      summary: Requests are refused for lack of memory. The log of the pod names the caller that holds the most.

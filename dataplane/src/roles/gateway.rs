@@ -28,7 +28,9 @@ use crate::cluster::route;
 use crate::host;
 use crate::kinds::Caches;
 use crate::roles::stream::read_keys;
-use crate::server::{Channels, Console, Dashboards, Gateways, Server, ServerOptions};
+use crate::server::{
+    Channels, Console, Dashboards, Gateways, RequestMemory, Server, ServerOptions,
+};
 use crate::services::{Companions, Shared, video};
 use crate::tls::{EndpointTls, NodeTls};
 use accounts::{AccountsOptions, Namespaces};
@@ -126,11 +128,12 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
     let listener = peer::listen(args.listen)?;
     let address = listener.local_addr()?;
     let readiness = Readiness::default();
+    let requests_mib = args.memory_requests.unwrap_or(Budgets::of_pod().requests);
     let server = Server::new(ServerOptions {
         accounts,
         local_clients: None,
         tls,
-        memory_bytes_max: args.memory_requests.unwrap_or(Budgets::of_pod().requests) << 20,
+        memory: RequestMemory::new(requests_mib << 20, &mut registry),
         readiness: readiness.clone(),
         registry: Arc::new(registry),
         channels: connector,

@@ -55,7 +55,7 @@ use crate::data_dir::{self, DataDirLock};
 use crate::host;
 use crate::kinds::Catalogs;
 use crate::server::{
-    CONSOLE_PATH, Channels, Console, LocalClients, Server, ServerOptions, host_name,
+    CONSOLE_PATH, Channels, Console, LocalClients, RequestMemory, Server, ServerOptions, host_name,
 };
 use crate::services::analytics::SampleReader;
 use crate::services::intake::DeliveryErrors;
@@ -434,11 +434,12 @@ pub(crate) async fn serve(
         vec![Arc::clone(&consumers)]
     });
     let readiness = Readiness::default();
+    let requests_mib = args.memory_requests.unwrap_or(Budgets::of_standalone().requests);
     let server = Server::new(ServerOptions {
         accounts: Arc::new(OneAccount { services, authenticator, id: args.account_id.clone() }),
         local_clients: local_clients(&args),
         tls,
-        memory_bytes_max: args.memory_requests.unwrap_or(Budgets::of_standalone().requests) << 20,
+        memory: RequestMemory::new(requests_mib << 20, &mut registry),
         readiness: readiness.clone(),
         registry: Arc::new(registry),
         channels: connector,

@@ -1,8 +1,10 @@
 //! Reads request bodies, with limits for their time and size.
 
 use std::io::Read;
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
+use admission::Claim;
 use aws_protocol::{ApiError, ErrorCode, RequestBody};
 use bytes::{Bytes, BytesMut};
 use flate2::read::MultiGzDecoder;
@@ -10,18 +12,21 @@ use http::{HeaderMap, header};
 use http_body_util::BodyExt;
 use hyper::body::Body;
 
+use super::memory::overloaded;
+
 /// The size limit of a body: 10 MiB of records in base64, with partition keys and JSON syntax.
 pub(super) const BODY_BYTES_MAX: usize = 20 << 20;
-/// The timeout for a body.
-pub(super) const BODY_READ_MAX: Duration = Duration::from_secs(120);
-/// The timeout for a body of unknown size. It is shorter, because only one such body is read at a time.
-pub(super) const UNSIZED_READ_MAX: Duration = Duration::from_secs(10);
-/// The longest time that a body of unknown size waits for its turn.
-pub(super) const UNSIZED_WAIT_MAX: Duration = Duration::from_secs(30);
-/// The longest pause within a body.
-const BODY_PAUSE_MAX: Duration = Duration::from_secs(10);
+/// The timeout for a body. The largest one meets it at 100 kbit/s.
+pub(super) const BODY_READ_MAX: Duration = Duration::from_mins(30);
+/// The longest pause within a body, while nobody else needs its memory.
+const BODY_PAUSE_MAX: Duration = Duration::from_secs(60);
 /// The largest buffer into which the server reads from an HTTP/1 connection, which is the default of hyper.
 pub(super) const READ_BUFFER_BYTES_MAX: usize = 408 << 10;
+/// The sizes of the bodies whose chunks are worth keeping. Chunks can need twice their size, so a larger body would need more
+/// memory than the largest one that is joined.
+pub(super) const KEPT_IN_CHUNKS: RangeInclusive<usize> = READ_BUFFER_BYTES_MAX / 2..=12 << 20;
+/// Only a fast client sends chunks of this size.
+const FAST_CHUNK_BYTES: usize = 64 << 10;
 
 /// How the chunks of a body are stored.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -31,12 +36,13 @@ pub(super) enum Chunks {
     KeepLarge,
 }
 
-/// Reads a whole body, or fails after the timeout.
+/// Reads a whole body, or fails after the timeout. The claim grows with it.
 pub(super) async fn read_body(
     mut body: impl Body<Data = Bytes> + Unpin,
     chunks: Chunks,
     bytes_max: usize,
     time: Duration,
+    mut claim: Option<&mut Claim>,
 ) -> Result<RequestBody, ApiError> {
     let reading = async {
         let (mut kept, mut joined, mut length) = (Vec::new(), BytesMut::new(), 0);
@@ -46,20 +52,45 @@ pub(super) async fn read_body(
             if bytes_max < length {
                 return Err(too_large(bytes_max));
             }
-            if is_whole || chunks == Chunks::KeepLarge && READ_BUFFER_BYTES_MAX / 2 <= chunk.len() {
+            let is_kept =
+                is_whole || chunks == Chunks::KeepLarge && READ_BUFFER_BYTES_MAX / 2 <= chunk.len();
+            let left = body.size_hint().upper().and_then(|bytes| usize::try_from(bytes).ok());
+            let left = left.unwrap_or(usize::MAX).min(bytes_max - length);
+            let spare = joined.capacity() - joined.len();
+            let must_grow = !is_kept && spare < chunk.len();
+            let spare = match (must_grow, is_kept) {
+                (true, _) => spare_bytes(length, chunk.len()),
+                (_, true) => spare,
+                _ => spare - chunk.len(),
+            };
+            if let Some(claim) = &mut claim {
+                claim.grow_to(length + spare.min(left)).await.map_err(overloaded)?;
+                claim.moved(chunk.len());
+            }
+            if must_grow {
+                let larger = BytesMut::with_capacity(joined.len() + chunk.len() + spare.min(left));
+                let earlier = std::mem::replace(&mut joined, larger);
+                joined.extend_from_slice(&earlier);
+            }
+            if is_kept {
                 kept.extend([joined.split().freeze(), chunk]);
             } else {
-                let more = usize::try_from(body.size_hint().lower()).unwrap_or(usize::MAX);
-                joined.reserve(chunk.len() + more.min(bytes_max - length));
                 joined.extend_from_slice(&chunk);
             }
         }
+        claim.inspect(|claim| claim.arrived());
         kept.push(joined.freeze());
         kept.retain(|chunk| !chunk.is_empty());
         Ok(RequestBody::new(kept))
     };
     let read = tokio::time::timeout(time, reading).await;
     read.unwrap_or_else(|_| Err(too_slow()))
+}
+
+/// The room that a buffer gets for later chunks. It follows the bytes that have arrived, not those that were announced. A fast
+/// client gets more, so that its body is copied less often.
+fn spare_bytes(arrived: usize, chunk_bytes: usize) -> usize {
+    if chunk_bytes < FAST_CHUNK_BYTES { arrived } else { 7 * arrived }
 }
 
 async fn next_chunk(
@@ -87,14 +118,11 @@ pub(super) fn is_compressed(headers: &HeaderMap) -> Result<bool, ApiError> {
     }
 }
 
-/// Decompresses a gzip body. It stops at the size limit, so that a small body cannot use much memory.
-pub(super) fn decompress(body: &[u8]) -> Result<Bytes, ApiError> {
+/// Decompresses a gzip body. It stops with `None` at the limit, so that a small body cannot use much memory.
+pub(super) fn decompress(body: &[u8], bytes_max: usize) -> Result<Option<Bytes>, ApiError> {
     let mut whole = Vec::new();
-    let limit = BODY_BYTES_MAX as u64 + 1;
-    let read = MultiGzDecoder::new(body).take(limit).read_to_end(&mut whole);
-    match read {
-        Ok(length) if BODY_BYTES_MAX < length => Err(too_large(BODY_BYTES_MAX)),
-        Ok(_) => Ok(whole.into()),
+    match MultiGzDecoder::new(body).take(bytes_max as u64 + 1).read_to_end(&mut whole) {
+        Ok(length) => Ok((length <= bytes_max).then(|| whole.into())),
         Err(_) => Err(ApiError::new(
             ErrorCode::SerializationException,
             "The request body is not valid gzip, but its Content-Encoding is gzip.",
@@ -113,11 +141,6 @@ pub(super) fn too_large(bytes_max: usize) -> ApiError {
 /// Clients retry after this error, because the cause can be the network.
 fn too_slow() -> ApiError {
     ApiError::new(ErrorCode::ServiceUnavailable, "The request body did not come in time.")
-}
-
-pub(super) fn too_many_unsized() -> ApiError {
-    let message = "Too many requests in chunks or compressed at a time: send Content-Length and no Content-Encoding, or try again.";
-    ApiError::new(ErrorCode::ServiceUnavailable, message)
 }
 
 fn cut_short() -> ApiError {
@@ -145,7 +168,7 @@ mod tests {
         ] {
             let frames = sent.iter().map(|chunk| Ok::<_, Infallible>(Frame::data(chunk.clone())));
             let body = StreamBody::new(futures_util::stream::iter(frames));
-            let body = read_body(body, chunks, BODY_BYTES_MAX, BODY_READ_MAX).await.unwrap();
+            let body = read_body(body, chunks, BODY_BYTES_MAX, BODY_READ_MAX, None).await.unwrap();
             assert_eq!(body.chunks().iter().map(Bytes::len).collect::<Vec<_>>(), want);
             assert!(body.bytes() == sent.concat());
         }

@@ -1,7 +1,9 @@
 //! The AWS endpoint: authenticates requests and calls the service.
 
 use std::sync::Arc;
+use std::time::Duration;
 
+use admission::{Claim, Client};
 use auth::{Authenticator, SignedRequest, User, chunks_sha256};
 use aws_protocol::dispatch::{Dispatch, DispatchError, DispatchedCall, dispatch};
 use aws_protocol::{ApiError, Declaration, Encoding, RequestBody, event_stream, query};
@@ -12,18 +14,17 @@ use http::request::Parts;
 use http::{HeaderMap, Request, Response};
 use hyper::body::Body;
 use model::{Clock, SystemClock};
-use tokio::sync::{Mutex, OwnedSemaphorePermit};
 
 use super::body::{
-    BODY_BYTES_MAX, BODY_READ_MAX, Chunks, READ_BUFFER_BYTES_MAX, UNSIZED_READ_MAX,
-    UNSIZED_WAIT_MAX, decompress, is_compressed, read_body, too_large, too_many_unsized,
+    BODY_BYTES_MAX, BODY_READ_MAX, Chunks, KEPT_IN_CHUNKS, decompress, is_compressed, read_body,
+    too_large,
 };
 use super::caller::{caller_of, signed_headers, signed_request};
-use super::memory::{CHUNKS_BYTES_MAX, RequestMemory};
+use super::memory::RequestMemory;
 use super::response::{ReplyBody, as_error, encoded, error, plain, preflight, typed};
 use super::revocation::{Revoked, UsedKey};
 use super::unread_body::IncomingBody;
-use super::{ClientInfo, Connection, sts};
+use super::{Connection, sts};
 use crate::accounts::Accounts;
 use crate::services::Services;
 
@@ -37,17 +38,23 @@ pub(super) struct Endpoint {
     accounts: Arc<dyn Accounts>,
     services: Arc<[&'static Declaration]>,
     memory: RequestMemory,
-    /// Held while a body of unknown size (with chunked encoding, or compressed) is read. Only one such body is read at
-    /// a time, so that they cannot take the memory of other requests.
-    unsized_turn: Arc<Mutex<()>>,
     hasher: Option<GroupHasher>,
 }
 
-/// The response to a request, with the memory that is reserved for it.
+/// The response to a request.
 enum Outcome {
-    Body(Bytes, Option<OwnedSemaphorePermit>),
+    Body(ReplyBody),
     Events(EventStream, Revoked),
     Media(MediaReply, Revoked),
+}
+
+/// An authenticated body, with its memory.
+struct Received {
+    user: User,
+    /// The keys at the time when the body had arrived.
+    authenticator: Arc<Authenticator>,
+    body: RequestBody,
+    memory: [Claim; 2],
 }
 
 impl Endpoint {
@@ -57,13 +64,7 @@ impl Endpoint {
         memory: RequestMemory,
     ) -> Endpoint {
         let hasher = GroupHasher::if_faster();
-        Endpoint {
-            accounts,
-            services: services.into(),
-            memory,
-            unsized_turn: Arc::default(),
-            hasher,
-        }
+        Endpoint { accounts, services: services.into(), memory, hasher }
     }
 
     pub(super) async fn respond(
@@ -83,9 +84,10 @@ impl Endpoint {
                 return plain(status, DispatchError::xml_body(name, message));
             }
         };
-        match self.call(&parts, call, body, connection.peer).await {
-            Ok(Outcome::Body(reply, memory)) => {
-                let mut response = encoded(call.encoding, reply, memory);
+        let mut client = None;
+        match self.call(&parts, call, body, connection, &mut client).await {
+            Ok(Outcome::Body(reply)) => {
+                let mut response = encoded(call.encoding, reply);
                 if let Some(path) = call.service.path_of(call.operation) {
                     *response.status_mut() = path.status;
                 }
@@ -99,43 +101,43 @@ impl Endpoint {
                 connection.send_media(media, |pieces| ReplyBody::Revocable(pieces, revoked))
             }
             Err(refusal) => {
-                let item_bytes = refusal.item.as_ref().map_or(0, |item| item.len());
-                let (refusal, memory) =
-                    match self.memory.reserve_late_reply(call.service, item_bytes) {
-                        Ok(memory) => (refusal, memory),
-                        Err(shortage) => (shortage, None),
-                    };
-                let body = refusal.body_with_prefix(call.encoding, call.service.error_prefix);
-                as_error(
-                    encoded(call.encoding, body, memory),
-                    &refusal,
-                    call.service.status(refusal.code),
-                    call.encoding,
-                )
+                let client = client.unwrap_or_else(|| connection.client(None));
+                let body = |refusal: &ApiError| {
+                    refusal.body_with_prefix(call.encoding, call.service.error_prefix)
+                };
+                // An error can repeat a value of the request, or contain a stored item.
+                let (body, refusal) = match self.memory.hold_reply(&client, body(&refusal), 0) {
+                    Ok(body) => (body, refusal),
+                    Err(shortage) => (body(&shortage).into(), shortage),
+                };
+                let status = call.service.status(refusal.code);
+                as_error(encoded(call.encoding, body), &refusal, status, call.encoding)
             }
         }
     }
 
+    /// Sets `client` as soon as it is known.
     async fn call(
         &self,
         parts: &Parts,
         call: DispatchedCall<'_>,
         body: IncomingBody,
-        peer: ClientInfo,
+        connection: &Connection,
+        client: &mut Option<Arc<Client>>,
     ) -> Result<Outcome, ApiError> {
+        let peer = connection.peer;
         let DispatchedCall { service, operation, encoding } = call;
         if std::ptr::eq(service, &raw const companion_api::sts::DECLARATION) {
-            return Ok(Outcome::Body(sts::call(&*self.accounts, parts, body, peer).await?, None));
+            return Ok(Outcome::Body(sts::call(&*self.accounts, parts, body, peer).await?.into()));
         }
         let headers = signed_headers(parts);
         let signed = signed_request(parts, &headers, service)?;
-        let authenticator = self.accounts.authenticator();
-        authenticator.recognize(&signed, SystemClock.now())?;
+        let named = self.accounts.authenticator().recognize(&signed, SystemClock.now())?;
+        let client = &*client.insert(connection.client(Some(named)));
         let decodes_chunks =
             encoding == Encoding::Json && service.decodes_chunks.contains(&operation);
-        let (user, body, request_memory) = self
-            .read_authenticated(&parts.headers, body, decodes_chunks, &signed, &authenticator)
-            .await?;
+        let Received { user, authenticator, body, memory: request_memory } =
+            self.receive(&parts.headers, body, decodes_chunks, &signed, client).await?;
 
         let parameters = service.path_of(operation).map(|path| path.parameters(&parts.uri));
         let body = body.with_parameters(parameters.unwrap_or_default());
@@ -146,11 +148,17 @@ impl Endpoint {
             (service.account_of_request)(encoding, &body).unwrap_or_else(|| caller.account.clone())
         };
         let services = self.accounts.find(&owner)?;
-        let reserve = || self.memory.reserve_reply(service, operation);
-        let invocation = aws_service::Invocation::of(&parts.headers);
-        let request =
-            aws_service::Request { operation, encoding, caller: &caller, body: &body, invocation };
-        let (reply, reply_memory) =
+        let reserve = || self.memory.reserve_reading(client, service, operation);
+        let page_memory = self.memory.for_pages(client);
+        let request = aws_service::Request {
+            operation,
+            encoding,
+            caller: &caller,
+            body: &body,
+            invocation: aws_service::Invocation::of(&parts.headers),
+            page_memory: Some(&page_memory),
+        };
+        let (reply, _reading) =
             aws_service::call_with_memory(services.get(service), request, reserve).await?;
         let revoked = || {
             let key = UsedKey::new(&self.accounts, &authenticator, &signed);
@@ -165,61 +173,68 @@ impl Endpoint {
             Reply::Events(events) => return Ok(Outcome::Events(events, revoked()?)),
             Reply::Media(media) => return Ok(Outcome::Media(media, revoked()?)),
         };
-        // The response keeps the memory it needs until it has been sent.
-        let mut memory = self
-            .memory
-            .reserve_late_reply(service, reply.len())?
-            .or(reply_memory)
-            .unwrap_or(request_memory);
-        let needed = reply.len().div_ceil(1024).min(memory.num_permits());
-        let needed = memory.split(needed);
-        Ok(Outcome::Body(reply, Some(needed.unwrap_or(memory))))
+        drop(request_memory);
+        self.memory.hold_reply(client, reply, body.size()).map(Outcome::Body)
     }
 
-    /// Reads a body and verifies the signature. Returns the user, the body and the memory that is reserved for the
-    /// body.
-    async fn read_authenticated(
+    /// Reads a body and verifies the signature.
+    async fn receive(
         &self,
         headers: &HeaderMap,
         body: IncomingBody,
         decodes_chunks: bool,
         signed: &SignedRequest<'_>,
-        authenticator: &Authenticator,
-    ) -> Result<(User, RequestBody, OwnedSemaphorePermit), ApiError> {
+        client: &Arc<Client>,
+    ) -> Result<Received, ApiError> {
+        let began = SystemClock.now();
         let is_compressed = is_compressed(headers)?;
-        let authenticate = async |body: &RequestBody| {
-            let digest = match (&self.hasher, authenticator) {
-                (Some(hasher), Authenticator::Store(_)) => hasher.sha256(body.chunks()).await,
-                _ => None,
-            };
-            let digest = || digest.unwrap_or_else(|| chunks_sha256(body.chunks()));
-            authenticator.authenticate(signed, digest, SystemClock.now())
-        };
-        let announced = body.size_hint().exact();
-        if announced.is_some_and(|bytes| (BODY_BYTES_MAX as u64) < bytes) {
+        let announced =
+            body.size_hint().exact().map(|bytes| bytes.try_into().unwrap_or(usize::MAX));
+        if announced.is_some_and(|bytes| BODY_BYTES_MAX < bytes) {
             return Err(too_large(BODY_BYTES_MAX));
         }
-        let announced = announced.and_then(|bytes| usize::try_from(bytes).ok());
-        match announced.filter(|_| !is_compressed) {
-            Some(bytes) => {
-                let is_worthwhile = (READ_BUFFER_BYTES_MAX / 2..=CHUNKS_BYTES_MAX).contains(&bytes);
-                let chunks =
-                    if decodes_chunks && is_worthwhile { Chunks::KeepLarge } else { Chunks::Join };
-                let memory = self.memory.reserve_request(bytes, chunks).await;
-                let body = read_body(body, chunks, BODY_BYTES_MAX, BODY_READ_MAX).await?;
-                Ok((authenticate(&body).await?, body, memory))
-            }
-            None => {
-                // Memory is reserved once the size is known, so requests that wait for their turn hold none.
-                let turn = tokio::time::timeout(UNSIZED_WAIT_MAX, self.unsized_turn.lock());
-                let _turn = turn.await.map_err(|_| too_many_unsized())?;
-                let body = read_body(body, Chunks::Join, BODY_BYTES_MAX, UNSIZED_READ_MAX).await?;
-                let user = authenticate(&body).await?;
-                let body = if is_compressed { decompress(body.bytes())?.into() } else { body };
-                let memory = self.memory.reserve_request(body.bytes().len(), Chunks::Join).await;
-                Ok((user, body, memory))
+        let is_worthwhile = announced.is_some_and(|bytes| KEPT_IN_CHUNKS.contains(&bytes));
+        let keeps_chunks = decodes_chunks && is_worthwhile && !is_compressed;
+        let chunks = if keeps_chunks { Chunks::KeepLarge } else { Chunks::Join };
+        let mut memory = self.memory.begin_body(client, announced.unwrap_or(BODY_BYTES_MAX));
+        let body =
+            read_body(body, chunks, BODY_BYTES_MAX, BODY_READ_MAX, Some(&mut memory)).await?;
+
+        let authenticator = self.accounts.authenticator();
+        let digest = match (&self.hasher, &*authenticator) {
+            (Some(hasher), Authenticator::Store(_)) => hasher.sha256(body.chunks()).await,
+            _ => None,
+        };
+        let digest = || digest.unwrap_or_else(|| chunks_sha256(body.chunks()));
+        // A slow upload can take longer than its signature is valid. But its key must not have expired meanwhile.
+        let user = authenticator.authenticate(signed, digest, began)?;
+        let now = SystemClock.now();
+        if Duration::from_secs(1) < now.since(began) {
+            authenticator.recognize(signed, now)?;
+        }
+        let (body, copies) = if is_compressed {
+            self.decompress(body.bytes(), client).await?
+        } else {
+            let copies = self.memory.reserve_copies(client, body.size(), keeps_chunks).await?;
+            (body, copies)
+        };
+        Ok(Received { user, authenticator, body, memory: [memory, copies] })
+    }
+
+    async fn decompress(
+        &self,
+        body: &[u8],
+        client: &Arc<Client>,
+    ) -> Result<(RequestBody, Claim), ApiError> {
+        // gzip ends with the size of its content, but that is too small if the body has several members, or lies.
+        let stated = body.last_chunk().map_or(0, |size| u32::from_le_bytes(*size) as usize);
+        for bytes_max in [stated.min(BODY_BYTES_MAX), BODY_BYTES_MAX] {
+            let copies = self.memory.reserve_copies(client, bytes_max, true).await?;
+            if let Some(whole) = decompress(body, bytes_max)? {
+                return Ok((whole.into(), copies));
             }
         }
+        Err(too_large(BODY_BYTES_MAX))
     }
 }
 
@@ -242,8 +257,14 @@ fn revocation(
         let kept = Arc::clone(&kept);
         async move {
             let (services, operation, caller, body) = &*kept;
-            let request =
-                aws_service::Request { operation, encoding, caller, body, invocation: None };
+            let request = aws_service::Request {
+                operation,
+                encoding,
+                caller,
+                body,
+                invocation: None,
+                page_memory: None,
+            };
             aws_service::check_permission(services.get(service), request).await
         }
     }))

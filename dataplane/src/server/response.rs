@@ -1,26 +1,29 @@
 //! Responses and their bodies.
 
 use std::pin::Pin;
+use std::sync::Arc;
 use std::task::{Context, Poll};
 
+use admission::Claim;
 use aws_protocol::dispatch::PREFLIGHT_MAX_AGE_SECONDS;
 use aws_protocol::{ApiError, Encoding};
 use bytes::Bytes;
 use futures_util::{Stream, StreamExt};
 use http::header::{self, HeaderValue};
 use http::{HeaderMap, Response, StatusCode};
-use http_body_util::Full;
 use hyper::body::{Body, Frame, SizeHint};
-use tokio::sync::OwnedSemaphorePermit;
 
 use super::revocation::Revoked;
+
+/// A response is sent in pieces of this size, which show whether its client reads.
+const PIECE_BYTES: usize = 64 << 10;
 
 pub(super) fn error(
     error: &ApiError,
     status: StatusCode,
     encoding: Encoding,
 ) -> Response<ReplyBody> {
-    as_error(encoded(encoding, error.body(encoding), None), error, status, encoding)
+    as_error(encoded(encoding, error.body(encoding).into()), error, status, encoding)
 }
 
 /// Adds the status and the headers of an error to a response with its body.
@@ -42,17 +45,17 @@ pub(super) fn as_error(
 }
 
 /// A complete body, with the headers that the clients of its protocol check.
-pub(super) fn encoded(
-    encoding: Encoding,
-    body: Bytes,
-    memory: Option<OwnedSemaphorePermit>,
-) -> Response<ReplyBody> {
-    let header = match encoding {
-        Encoding::Json10 => Some(("x-amz-crc32", crc_fast::crc32_iso_hdlc(&body).into())),
-        Encoding::RpcCbor => Some(("smithy-protocol", HeaderValue::from_static("rpc-v2-cbor"))),
+pub(super) fn encoded(encoding: Encoding, body: ReplyBody) -> Response<ReplyBody> {
+    let header = match (encoding, &body) {
+        (Encoding::Json10, ReplyBody::Whole(bytes, _)) => {
+            Some(("x-amz-crc32", crc_fast::crc32_iso_hdlc(bytes).into()))
+        }
+        (Encoding::RpcCbor, _) => {
+            Some(("smithy-protocol", HeaderValue::from_static("rpc-v2-cbor")))
+        }
         _ => None,
     };
-    let mut response = typed(encoding.content_type(), ReplyBody::whole(body, memory));
+    let mut response = typed(encoding.content_type(), body);
     if let Some((name, value)) = header {
         response.headers_mut().insert(name, value);
     }
@@ -91,7 +94,8 @@ pub(super) fn typed(content_type: &'static str, body: ReplyBody) -> Response<Rep
 
 /// The body of a response.
 pub(super) enum ReplyBody {
-    Whole(Full<Bytes>),
+    /// The bytes that are left to send, and the claim that counts them.
+    Whole(Bytes, Option<Arc<Claim>>),
     /// Each item is one event, or a piece of media.
     Events(Pin<Box<dyn Stream<Item = Bytes> + Send>>),
     /// Like `Events`, but it fails when its caller loses access. So the client cannot take it for complete.
@@ -102,32 +106,27 @@ pub(super) enum ReplyBody {
 #[error("the caller has lost access")]
 pub(super) struct RevokedError;
 
-impl ReplyBody {
-    /// Holds `memory` until the bytes are sent. hyper drops the body earlier, so the memory belongs to the bytes.
-    pub(super) fn whole(bytes: Bytes, memory: Option<OwnedSemaphorePermit>) -> ReplyBody {
-        let bytes = match memory {
-            Some(memory) => Bytes::from_owner(Reserved { bytes, _memory: memory }),
-            None => bytes,
-        };
-        ReplyBody::Whole(Full::new(bytes))
-    }
-}
-
-/// Bytes with the memory that was reserved for them.
-struct Reserved {
+/// A piece of a response. hyper drops it when it has written it, which can be long after it has dropped the body.
+struct Piece {
     bytes: Bytes,
-    _memory: OwnedSemaphorePermit,
+    claim: Arc<Claim>,
 }
 
-impl AsRef<[u8]> for Reserved {
+impl AsRef<[u8]> for Piece {
     fn as_ref(&self) -> &[u8] {
         &self.bytes
     }
 }
 
+impl Drop for Piece {
+    fn drop(&mut self) {
+        self.claim.moved(self.bytes.len());
+    }
+}
+
 impl<T: Into<Bytes>> From<T> for ReplyBody {
     fn from(bytes: T) -> ReplyBody {
-        ReplyBody::whole(bytes.into(), None)
+        ReplyBody::Whole(bytes.into(), None)
     }
 }
 
@@ -140,8 +139,14 @@ impl Body for ReplyBody {
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, Self::Error>>> {
         let events = match &mut *self {
-            ReplyBody::Whole(bytes) => {
-                return Pin::new(bytes).poll_frame(context).map_err(|never| match never {});
+            ReplyBody::Whole(bytes, _) if bytes.is_empty() => return Poll::Ready(None),
+            ReplyBody::Whole(bytes, claim) => {
+                let piece = bytes.split_to(bytes.len().min(PIECE_BYTES));
+                let piece = match claim.clone() {
+                    Some(claim) => Bytes::from_owner(Piece { bytes: piece, claim }),
+                    None => piece,
+                };
+                return Poll::Ready(Some(Ok(Frame::data(piece))));
             }
             ReplyBody::Events(events) => events,
             ReplyBody::Revocable(events, revoked) => {
@@ -157,14 +162,14 @@ impl Body for ReplyBody {
 
     fn is_end_stream(&self) -> bool {
         match self {
-            ReplyBody::Whole(bytes) => bytes.is_end_stream(),
+            ReplyBody::Whole(bytes, _) => bytes.is_empty(),
             ReplyBody::Events(_) | ReplyBody::Revocable(..) => false,
         }
     }
 
     fn size_hint(&self) -> SizeHint {
         match self {
-            ReplyBody::Whole(bytes) => bytes.size_hint(),
+            ReplyBody::Whole(bytes, _) => SizeHint::with_exact(bytes.len() as u64),
             ReplyBody::Events(_) | ReplyBody::Revocable(..) => SizeHint::default(),
         }
     }

@@ -1,5 +1,7 @@
 //! Serves STS. Unlike the services of accounts, it works on access keys, and takes requests without a signature.
 
+use std::time::Duration;
+
 use auth::{Caller, KeySource, SESSION_TOKEN_BYTES_MAX, body_sha256};
 use aws_protocol::{ApiError, ErrorCode, query};
 use bytes::Bytes;
@@ -9,13 +11,14 @@ use model::{Clock, SystemClock, UnixMillis};
 use serde_json::Value;
 
 use super::ClientInfo;
-use super::body::{Chunks, UNSIZED_READ_MAX, read_body};
+use super::body::{Chunks, read_body};
 use super::caller::{caller_of, signed_headers, signed_request};
 use super::unread_body::IncomingBody;
 use crate::accounts::Accounts;
 
 /// Enough for the longest token. Anyone can send such a form, so it takes none of the memory that other requests wait for.
 const FORM_BYTES_MAX: usize = 32 << 10;
+const FORM_READ_MAX: Duration = Duration::from_secs(10);
 
 /// Returns the document of the response.
 pub(super) async fn call(
@@ -24,7 +27,7 @@ pub(super) async fn call(
     body: IncomingBody,
     peer: ClientInfo,
 ) -> Result<Bytes, ApiError> {
-    let form = read_body(body, Chunks::Join, FORM_BYTES_MAX, UNSIZED_READ_MAX).await?;
+    let form = read_body(body, Chunks::Join, FORM_BYTES_MAX, FORM_READ_MAX, None).await?;
     let (form, now) = (form.bytes(), SystemClock.now());
     let operation = query::action(form);
     // One state of the keys checks the caller and signs the new key, even if a static key changes meanwhile.

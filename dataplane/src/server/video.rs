@@ -216,11 +216,11 @@ async fn finish(
             // A client that has sent everything needs only the end of the response.
             let has_ended = tokio::time::timeout(REFUSED_READ_MAX, rest).await;
             if !has_ended.unwrap_or(false) {
-                connection.disconnect.notify_one();
+                connection.close();
             }
         }
         End::Broken => {
-            connection.disconnect.notify_one();
+            connection.close();
             acks.closed().await;
         }
     }

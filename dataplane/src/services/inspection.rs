@@ -39,10 +39,7 @@ mod test_delivery;
 #[cfg(test)]
 mod typescript;
 
-pub(super) static DECLARATION: Declaration = Declaration {
-    large_replies: &[("TestDelivery", 1 << 20)],
-    ..Declaration::json("leat", "LeatResources_v1")
-};
+pub(super) static DECLARATION: Declaration = Declaration::json("leat", "LeatResources_v1");
 
 operations! {
     InspectionService signed "leat"

@@ -17,6 +17,7 @@ mod docs;
 mod egress;
 mod exactly_once;
 mod faces;
+mod fairness;
 mod flink_sql;
 mod journal;
 mod lost_files;

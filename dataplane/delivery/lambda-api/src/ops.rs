@@ -24,7 +24,6 @@ pub static DECLARATION: Declaration = Declaration {
         (ErrorCode::AccessDeniedException, StatusCode::FORBIDDEN),
         (ErrorCode::ResourceNotFoundException, StatusCode::NOT_FOUND),
     ],
-    reserves_replies_late: true,
     ..Declaration::rest_json("lambda", PATHS)
 };
 

@@ -34,10 +34,9 @@ pub struct Declaration {
     pub unavailable: ErrorCode,
     /// True if the resources of the service can have policies. Error messages then mention them.
     pub has_resource_policies: bool,
-    /// The operations whose responses can exceed 1 MiB, with the maximum size in bytes.
+    /// The operations that wait for the data of a large response, with the most bytes that they read. Other responses are
+    /// made at once, and are counted when their size is known.
     pub large_replies: &'static [(&'static str, usize)],
-    /// True if responses take their memory when their size is known: calls can wait long, and writes return stored data.
-    pub reserves_replies_late: bool,
     /// The operations that decode JSON from the chunks of a [`RequestBody`]. For all others, the
     /// server joins the chunks as they arrive.
     pub decodes_chunks: &'static [&'static str],
@@ -100,7 +99,6 @@ impl Declaration {
             unavailable: ErrorCode::ServiceUnavailableException,
             has_resource_policies: false,
             large_replies: &[],
-            reserves_replies_late: false,
             decodes_chunks: &[],
             account_of_request: |_, _| None,
         }

@@ -38,6 +38,11 @@ impl RequestBody {
         &self.chunks
     }
 
+    #[must_use]
+    pub fn size(&self) -> usize {
+        self.chunks.iter().map(Bytes::len).sum()
+    }
+
     /// Searches the body without joining its chunks.
     #[must_use]
     pub fn contains(&self, needle: &[u8]) -> bool {

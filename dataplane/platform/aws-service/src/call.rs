@@ -8,7 +8,7 @@ use serde::Deserialize;
 
 use crate::authorize::authorize;
 use crate::permission::{Permission, Target};
-use crate::service::{Request, Service};
+use crate::service::{PageMemory, Request, Service};
 
 /// A request for an operation of the service `S`.
 ///
@@ -88,6 +88,12 @@ impl<'a, S: Service, const TAKES_CBOR: bool> Call<'a, S, TAKES_CBOR> {
     #[must_use]
     pub fn caller(&self) -> &'a Caller {
         self.request.caller
+    }
+
+    /// `None` if memory does not limit the response.
+    #[must_use]
+    pub fn page_memory(&self) -> Option<&'a dyn PageMemory> {
+        self.request.page_memory
     }
 
     /// Identifies the request among the retries of an SDK. This reads the whole body.

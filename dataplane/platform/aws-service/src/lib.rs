@@ -54,7 +54,8 @@ pub use permission::{
 };
 pub use reply::{Body, EventStream, IntoReply, MediaReply, Reply};
 pub use service::{
-    Refresh, Request, Run, RunningOperation, Service, call, call_with_memory, check_permission,
+    PageMemory, Refresh, Request, Run, RunningOperation, Service, call, call_with_memory,
+    check_permission,
 };
 pub use tagged::{ChangeTags, Tagged, TagsChanged};
 pub use target::ResourceTarget;

@@ -25,6 +25,17 @@ pub struct Request<'a> {
     pub caller: &'a Caller,
     pub body: &'a RequestBody,
     pub invocation: Option<Invocation<'a>>,
+    /// `None` if memory does not limit the response.
+    pub page_memory: Option<&'a dyn PageMemory>,
+}
+
+/// The memory for a response that can have any size.
+pub trait PageMemory: Sync {
+    /// The size for the response. It depends on what is free now, so an operation asks just before it reads.
+    fn bytes_max(&self) -> usize;
+
+    /// Reports that the caller wanted more than the response has.
+    fn page_is_full(&self);
 }
 
 /// An AWS service with the resources of one account.
@@ -72,9 +83,12 @@ pub struct RunningOperation<'a> {
 }
 
 impl RunningOperation<'_> {
-    async fn reply<M>(self, memory: impl Future<Output = M>) -> Result<(Reply, M), ApiError> {
+    async fn reply<M>(
+        self,
+        memory: impl Future<Output = Result<M, ApiError>>,
+    ) -> Result<(Reply, M), ApiError> {
         let run = self.authorized.await?;
-        let memory = memory.await;
+        let memory = memory.await?;
         Ok((run.await?, memory))
     }
 }
@@ -98,11 +112,11 @@ pub async fn check_permission(service: &dyn Service, request: Request<'_>) -> Re
 /// # Cancel safety
 /// If the future is dropped, the operation may have been carried out.
 pub async fn call(service: &dyn Service, request: Request<'_>) -> Result<Reply, ApiError> {
-    let called = call_with_memory(service, request, || std::future::ready(())).await;
+    let called = call_with_memory(service, request, || std::future::ready(Ok(()))).await;
     called.map(|(reply, ())| reply)
 }
 
-/// Calls an operation of a service. `reserve` waits for the memory of the reply, which is returned with it.
+/// Calls an operation of a service. `reserve` waits for the memory in which the reply is made, and which is returned with it.
 ///
 /// Clients take `ResourceNotFoundException` as final: KCL and Flink never read that shard again. So the operation is
 /// repeated if the resource turns out to exist. Nothing is stored twice: whatever the first call stored belonged to a
@@ -113,7 +127,7 @@ pub async fn call(service: &dyn Service, request: Request<'_>) -> Result<Reply, 
 ///
 /// # Cancel safety
 /// If the future is dropped, the operation may have been carried out.
-pub async fn call_with_memory<M, F: Future<Output = M>>(
+pub async fn call_with_memory<M, F: Future<Output = Result<M, ApiError>>>(
     service: &dyn Service,
     request: Request<'_>,
     reserve: impl Fn() -> F,

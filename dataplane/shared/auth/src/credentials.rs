@@ -87,13 +87,22 @@ impl Authenticator {
     }
 
     /// Refuses unknown and expired access keys. It needs no body, so a server can call it before it reads one.
+    /// Returns the owner of the key, who is not yet proven to be the sender.
     ///
     /// # Errors
     /// `UnrecognizedClient` or `ExpiredToken`.
-    pub fn recognize(&self, request: &SignedRequest<'_>, now: UnixMillis) -> Result<(), AuthError> {
+    pub fn recognize(
+        &self,
+        request: &SignedRequest<'_>,
+        now: UnixMillis,
+    ) -> Result<User, AuthError> {
         match self {
-            Authenticator::AnyCredentials => Ok(()),
-            Authenticator::Store(store) => store.find(request, now).map(drop),
+            Authenticator::AnyCredentials => Ok(User {
+                account: None,
+                name: request.access_key().to_owned(),
+                cluster_user: None,
+            }),
+            Authenticator::Store(store) => Ok(store.find(request, now)?.user.clone()),
         }
     }
 
@@ -153,11 +162,7 @@ impl Authenticator {
         now: UnixMillis,
     ) -> Result<User, AuthError> {
         match self {
-            Authenticator::AnyCredentials => Ok(User {
-                account: None,
-                name: request.access_key().to_owned(),
-                cluster_user: None,
-            }),
+            Authenticator::AnyCredentials => self.recognize(request, now),
             Authenticator::Store(store) => {
                 let credential = store.find(request, now)?;
                 credential.verify(request, body_sha256(), now)?;

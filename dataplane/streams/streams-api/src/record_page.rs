@@ -13,6 +13,10 @@ use crate::shapes::{ChildShard, Record, record_encryption};
 pub(crate) type StoredRecord<'a> = (shard_log::Record<'a>, UnixMillis);
 
 const JSON_START: &[u8] = br#"{"Records":["#;
+/// The names of a record's members, its sequence number, timestamp and type of encryption, and the padding of base64.
+const RECORD_BYTES: usize = 180;
+/// The members beside the records.
+const OTHER_BYTES: usize = 512;
 
 pub(crate) struct RecordPage<'a> {
     pub(crate) shard: &'a Shard,
@@ -43,6 +47,12 @@ struct Shape<'a> {
 }
 
 impl RecordPage<'_> {
+    /// The most records, and the most bytes of their keys and data, for a page of about `page_bytes`.
+    pub(crate) fn limits(page_bytes: usize, records_max: usize) -> (usize, usize) {
+        let records = records_max.min(page_bytes / 2 / RECORD_BYTES).max(1);
+        (records, page_bytes.saturating_sub(OTHER_BYTES + records * RECORD_BYTES) / 4 * 3)
+    }
+
     pub(crate) fn encode(&self, encoding: Encoding) -> Bytes {
         match encoding {
             Encoding::Json => self.to_json(),
@@ -92,10 +102,6 @@ impl RecordPage<'_> {
 
     /// Suffices for the body, unless the keys need escapes.
     fn capacity(&self, encoding: Encoding) -> usize {
-        /// The names of a record's members, its sequence number, timestamp and type of encryption, and the padding of base64.
-        const RECORD_BYTES: usize = 180;
-        /// The members beside the records.
-        const OTHER_BYTES: usize = 512;
         let records = || self.records.iter().map(|(record, _)| record);
         let data: usize = records().map(|record| record.data.len()).sum();
         let rest: usize = records().map(|record| RECORD_BYTES + record.partition_key.len()).sum();

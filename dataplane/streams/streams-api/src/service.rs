@@ -30,8 +30,8 @@ pub static DECLARATION: Declaration = Declaration {
     encodings: &[Encoding::Json, Encoding::Cbor],
     unavailable: ErrorCode::ServiceUnavailable,
     has_resource_policies: true,
-    // GetRecords: 10 MiB of records in base64, and the memory for reading them. ListStreams: 10,000 streams.
-    large_replies: &[("GetRecords", 32 << 20), ("ListStreams", 6 << 20)],
+    // 10 MiB of records, with their framing.
+    large_replies: &[("GetRecords", 11 << 20)],
     decodes_chunks: &["PutRecords"],
     account_of_request,
     ..Declaration::json("kinesis", "Kinesis_20131202")

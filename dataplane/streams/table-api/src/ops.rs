@@ -34,7 +34,6 @@ pub static DECLARATION: Declaration = Declaration {
     error_prefix: "com.amazonaws.dynamodb.v20120810#",
     paths: PATHS,
     unavailable: ErrorCode::ServiceUnavailable,
-    reserves_replies_late: true,
     ..Declaration::json("dynamodb", "DynamoDB_20120810")
 };
 

@@ -30,7 +30,6 @@ mod untag_resource;
 pub static DECLARATION: Declaration = Declaration {
     paths: PATHS,
     unavailable: ErrorCode::ServiceUnavailable,
-    reserves_replies_late: true,
     ..Declaration::json("rekognition", "RekognitionService")
 };
 

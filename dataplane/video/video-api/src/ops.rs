@@ -71,7 +71,6 @@ pub static DECLARATION: Declaration = Declaration {
         (ErrorCode::AccessDeniedException, StatusCode::UNAUTHORIZED),
     ],
     unavailable: ErrorCode::ServiceUnavailable,
-    large_replies: &[("GetImages", get_images::REPLY_BYTES_MAX), ("ListStreams", 8 << 20)],
     ..Declaration::rest_json("kinesisvideo", PATHS)
 };
 

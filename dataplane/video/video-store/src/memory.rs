@@ -9,6 +9,8 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 
 /// The requests for images that decode at a time.
 const DECODING_MAX: usize = 2;
+/// One page of images is made at a time for each such part of a budget, but at most four.
+const KIB_PER_PAGE: u32 = 64 << 10;
 
 /// Clones share the memory.
 #[derive(Clone, Debug)]
@@ -16,6 +18,7 @@ pub struct VideoMemory {
     fragments: Budget,
     pieces: Budget,
     decoding: Arc<Semaphore>,
+    pages: Arc<Semaphore>,
 }
 
 impl VideoMemory {
@@ -26,12 +29,19 @@ impl VideoMemory {
             fragments: Budget::new(kib),
             pieces: Budget::new(kib),
             decoding: Arc::new(Semaphore::new(DECODING_MAX)),
+            pages: Arc::new(Semaphore::new((kib / KIB_PER_PAGE).clamp(1, 4) as usize)),
         }
     }
 
     pub fn new_share(&self) -> StreamMemory {
         let half = |all: &Budget| Share { own: Budget::new(all.kib / 2), all: all.clone() };
         StreamMemory { fragments: half(&self.fragments), pieces: half(&self.pieces) }
+    }
+
+    /// Waits until few enough requests collect a page of images.
+    pub async fn making_page(&self) -> OwnedSemaphorePermit {
+        let permit = Arc::clone(&self.pages).acquire_owned().await;
+        permit.expect("the semaphore is never closed")
     }
 
     /// Waits until few enough requests decode.

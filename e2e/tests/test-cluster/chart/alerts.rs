@@ -50,6 +50,7 @@ const CASES: &str = r#"
     LeatConsumerLagIsUnknown    60     0     1  leat_consumer_lag_incomplete
     LeatCameraIsDisconnected     5     1     0  leat_video_camera_connected
     LeatVideoAnalysisIsLate      5    60    61  leat_video_behind_seconds
+    LeatIsOverloaded            10     0   1+1  leat_admission_refused_requests_total
 "#;
 
 /// A test for promtool: no alert fires before the delay has passed, and then only the alert of the case.

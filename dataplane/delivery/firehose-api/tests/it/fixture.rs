@@ -214,8 +214,14 @@ impl Fixture {
     pub(crate) async fn call(&self, operation: &str, body: Value) -> Result<Value, String> {
         let (body, caller) = (body.to_string(), &self.caller);
         let body = &body.into();
-        let request =
-            Request { operation, encoding: Encoding::Json, caller, body, invocation: None };
+        let request = Request {
+            operation,
+            encoding: Encoding::Json,
+            caller,
+            body,
+            invocation: None,
+            page_memory: None,
+        };
         match aws_service::call(&self.service, request).await {
             Ok(Reply::Body(reply)) => Ok(serde_json::from_slice(&reply).unwrap()),
             Ok(Reply::Events(_) | Reply::Media(_)) => panic!("{operation} returns no events"),

@@ -31,7 +31,9 @@ static SEARCHES: Semaphore = Semaphore::const_new(4);
 
 pub(super) struct SearchedRecords(ReadRecords, Found);
 
-pub(super) fn check(call: &Call<'_>) -> Result<(StreamTarget, (GetRecords, Conditions)), ApiError> {
+pub(super) fn check<'a>(
+    call: &Call<'a>,
+) -> Result<(StreamTarget, (GetRecords<'a>, Conditions)), ApiError> {
     let conditions: Conditions = call.decode()?;
     let mut checks = Violations::new();
     checks.length("partitionKey", conditions.partition_key.as_deref(), 1..=256);
@@ -45,7 +47,7 @@ pub(super) fn check(call: &Call<'_>) -> Result<(StreamTarget, (GetRecords, Condi
 pub(super) async fn prefetch(
     service: &StreamsService,
     stream: &Arc<Stream>,
-    (request, _): &(GetRecords, Conditions),
+    (request, _): &(GetRecords<'_>, Conditions),
 ) -> Result<(), ApiError> {
     get_records::prefetch(service, stream, request).await
 }
@@ -53,7 +55,7 @@ pub(super) async fn prefetch(
 pub(super) async fn run(
     service: &StreamsService,
     stream: Arc<Stream>,
-    (GetRecords { iterator, limit, .. }, conditions): (GetRecords, Conditions),
+    (GetRecords { iterator, limit, .. }, conditions): (GetRecords<'_>, Conditions),
 ) -> Result<SearchedRecords, ApiError> {
     let (stream, shard) = get_records::find_shard(service, stream, &iterator)?;
     let limit = limit.and_then(|limit| usize::try_from(limit).ok());

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use aws_protocol::validate::Violations;
 use aws_protocol::{ApiError, Encoding, ErrorCode};
-use aws_service::{IntoReply, Permission, Reply, invalid_argument};
+use aws_service::{IntoReply, PageMemory, Permission, Reply, invalid_argument};
 use catalog::{ShardMetric, Stream};
 use model::{Offset, Shard, ShardState, UnixMillis, limits};
 use serde::Deserialize;
@@ -39,16 +39,17 @@ pub(crate) struct ReadRecords {
 }
 
 /// A valid request.
-pub(crate) struct GetRecords {
+pub(crate) struct GetRecords<'a> {
     pub(crate) iterator: token::ShardIterator,
     pub(crate) limit: Option<i64>,
     dry_run: Option<bool>,
+    memory: Option<&'a dyn PageMemory>,
 }
 
 pub(crate) const PERMISSION: Permission =
     Permission::new("get").on("records").open_to_other_accounts();
 
-pub(crate) fn check(call: &Call<'_>) -> Result<(StreamTarget, GetRecords), ApiError> {
+pub(crate) fn check<'a>(call: &Call<'a>) -> Result<(StreamTarget, GetRecords<'a>), ApiError> {
     let mut checks = Violations::new();
     let request: Request = call.decode()?;
     let text = checks.required("shardIterator", request.shard_iterator.as_deref());
@@ -64,14 +65,15 @@ pub(crate) fn check(call: &Call<'_>) -> Result<(StreamTarget, GetRecords), ApiEr
         return Err(invalid_argument("StreamARN names another stream than ShardIterator."));
     }
     let target = StreamTarget::with_shard(call, iterator.stream.clone(), iterator.shard);
-    Ok((target, GetRecords { iterator, limit: request.limit, dry_run: request.dry_run }))
+    let Request { limit, dry_run, .. } = request;
+    Ok((target, GetRecords { iterator, limit, dry_run, memory: call.page_memory() }))
 }
 
 /// Waits for records in a bucket before the call has its memory, of which there is enough for only a few calls.
 pub(crate) async fn prefetch(
     service: &StreamsService,
     stream: &Arc<Stream>,
-    GetRecords { iterator, .. }: &GetRecords,
+    GetRecords { iterator, .. }: &GetRecords<'_>,
 ) -> Result<(), ApiError> {
     let (stream, shard) = find_shard(service, Arc::clone(stream), iterator)?;
     match service.handle(&stream, &shard)?.prefetch(iterator.offset).await {
@@ -83,15 +85,18 @@ pub(crate) async fn prefetch(
 pub(crate) async fn run(
     service: &StreamsService,
     stream: Arc<Stream>,
-    GetRecords { iterator, limit, dry_run }: GetRecords,
+    GetRecords { iterator, limit, dry_run, memory }: GetRecords<'_>,
 ) -> Result<ReadRecords, ApiError> {
     let (stream, shard) = find_shard(service, stream, &iterator)?;
     check_dry_run("GetRecords", dry_run)?;
-    let records_max = limit.and_then(|limit| usize::try_from(limit).ok());
+    let limit = limit.and_then(|limit| usize::try_from(limit).ok());
+    let limit = limit.unwrap_or(limits::GET_RECORDS_MAX);
+    let (records_max, bytes_max) =
+        RecordPage::limits(memory.map_or(usize::MAX, PageMemory::bytes_max), limit);
     let request = ReadRequest {
         from: iterator.offset,
-        bytes_max: limits::GET_RECORDS_BYTES_MAX,
-        records_max: records_max.unwrap_or(limits::GET_RECORDS_MAX),
+        bytes_max: bytes_max.min(limits::GET_RECORDS_BYTES_MAX),
+        records_max,
         wait: Duration::ZERO,
         charged: true,
     };
@@ -102,6 +107,10 @@ pub(crate) async fn run(
         count += 1;
         bytes += record.data.len();
         last = Some((record.offset, timestamp));
+    }
+    let has_more = last.is_some_and(|(offset, _)| offset.advance(1) < read.progress.commit_end);
+    if let Some(memory) = memory.filter(|_| has_more && count < limit) {
+        memory.page_is_full();
     }
     let metrics = &service.options.metrics;
     metrics.count_get_records(&stream.name, count, bytes);

@@ -13,8 +13,14 @@ const SHARD: &str = "shardId-000000000000";
 /// Returns the response, or the error as `code: message`.
 async fn inspect(fixture: &Fixture, operation: &str, body: Value) -> Result<Value, String> {
     let (caller, body) = (caller(), &body.to_string().into());
-    let request =
-        Request { operation, encoding: Encoding::Json, caller: &caller, body, invocation: None };
+    let request = Request {
+        operation,
+        encoding: Encoding::Json,
+        caller: &caller,
+        body,
+        invocation: None,
+        page_memory: None,
+    };
     let service = InspectionService::new(fixture.service.clone(), |_, _, _| Ok(Default::default()));
     match aws_service::call(&service, request).await {
         Ok(Reply::Body(reply)) => Ok(serde_json::from_slice(&reply).unwrap()),

@@ -138,6 +138,7 @@ impl Fixture {
             caller: &caller,
             body,
             invocation: None,
+            page_memory: None,
         };
         aws_service::call(&self.service, request).await
     }

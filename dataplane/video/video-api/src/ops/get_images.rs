@@ -18,7 +18,7 @@ use crate::service::VideoService;
 use crate::target::{Call, VideoTarget};
 use crate::texts::{ARN, NAME, TOKEN};
 
-pub(crate) const REPLY_BYTES_MAX: usize = 32 << 20;
+const REPLY_BYTES_MAX: usize = 32 << 20;
 /// A page ends after this much.
 const PAGE_BYTES: usize = 8 << 20;
 const IMAGES_MAX: usize = 25;
@@ -132,6 +132,7 @@ pub(crate) async fn run(
         return Err(no_retention());
     }
     let store = service.store(&stream)?;
+    let _turn = service.options.store.options.memory.making_page().await;
     let times = &request.times_ms[..request.count.min(request.times_ms.len())];
     let entries = fragments(&store, request.clock, times).await?;
     let mut images = Vec::with_capacity(times.len());
