@@ -92,10 +92,19 @@ fuzz_target!(|input: (u8, bool, &[u8])| {
     // Each half is a chunk, as when a body arrives in two reads.
     let (first, second) = body.split_at(body.len() / 2);
     let chunks = RequestBody::new(vec![first.to_vec().into(), second.to_vec().into()]);
-    let request = Request { operation, encoding, caller: &caller, body: &chunks, invocation: None, page_memory: None };
+    let request = Request {
+        operation,
+        encoding,
+        caller: &caller,
+        body: &chunks,
+        invocation: None,
+        page_memory: None,
+    };
     let mut call = Box::pin(aws_service::call(&*STREAMS, request));
     match call.as_mut().poll(&mut Context::from_waker(Waker::noop())) {
-        Poll::Ready(Ok(Reply::Events(_) | Reply::Media(_))) => panic!("{operation} returned events without a shard"),
+        Poll::Ready(Ok(Reply::Events(_) | Reply::Media(_))) => {
+            panic!("{operation} returned events without a shard")
+        }
         Poll::Ready(Ok(Reply::Body(reply))) => check_readable(encoding, &reply),
         Poll::Ready(Err(error)) => {
             let status = error.code.status().as_u16();

@@ -4,6 +4,7 @@ use std::time::{Duration, Instant};
 
 use base64_simd::STANDARD;
 use bytes::Bytes;
+use e2e::cluster::wait;
 use e2e::{Leat, Start};
 use http_body_util::{BodyExt, Full};
 use hyper::client::conn::{http1, http2};
@@ -177,6 +178,18 @@ async fn status_of(socket: &mut TcpStream) -> std::io::Result<String> {
     Ok(String::from_utf8_lossy(&line[9..]).into_owned())
 }
 
+fn metric(leat: &Leat, name: &str) -> usize {
+    let text = leat.raw("GET /metrics HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n");
+    let series = format!("leat_admission_{name}{{budget=\"transfers\"}} ");
+    text.unwrap().lines().find_map(|line| line.strip_prefix(&series)?.parse().ok()).unwrap()
+}
+
+/// Megabytes fit into the buffers of sockets, so the end of a write does not show that the server has the bytes.
+fn wait_until_held(leat: &Leat, bytes: usize) {
+    let is_held = || Ok((bytes <= metric(leat, "memory_bytes")).then_some(()));
+    wait("the body in memory", Duration::from_secs(60), is_held).unwrap();
+}
+
 async fn create_lease_table(leat: &Leat) {
     let table = json!({
         "TableName": "leases", "BillingMode": "PAY_PER_REQUEST",
@@ -241,11 +254,13 @@ async fn a_stalled_client_makes_room_and_a_slow_one_succeeds_while_others_are_re
     let large = put(&leat, "bulk", 500, 20_000);
     let stalled = Call { user: "stalled", ..large.clone() }.misbehave(Habit::StallsBeforeTheEnd);
     let mut stalled = stalled.await.unwrap();
+    wait_until_held(&leat, large.body.len() - 1);
 
     let mut slow = Call { user: "slow", ..large.clone() }.begin().await;
     let (first, mut rest) = large.body.split_at(9 << 20);
     slow.write_all(first).await.unwrap();
     assert!(status_of(&mut stalled).await.is_err());
+    wait_until_held(&leat, first.len());
 
     let refused = async {
         let (mut input, mut output) =
@@ -268,12 +283,9 @@ async fn a_stalled_client_makes_room_and_a_slow_one_succeeds_while_others_are_re
     slow.write_all(rest).await.unwrap();
     assert_eq!(status_of(&mut slow).await.unwrap(), "200");
 
-    let metrics = leat.raw("GET /metrics HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n");
-    let (metrics, log) = (metrics.unwrap(), leat.stop().unwrap());
-    for name in ["refused_requests", "disconnected_clients"] {
-        let line = format!("leat_admission_{name}_total{{budget=\"transfers\"}} 1\n");
-        assert!(metrics.contains(&line), "{metrics}");
-    }
+    assert_eq!(metric(&leat, "refused_requests_total"), 1);
+    assert_eq!(metric(&leat, "disconnected_clients_total"), 1);
+    let log = leat.stop().unwrap();
     for line in [
         r#"disconnected "stalled" at 127.0.0.1, which has stalled"#,
         r#"refused a request of "late" at 127.0.0.1 for lack of memory; "slow" at 127.0.0.1 holds the most"#,
