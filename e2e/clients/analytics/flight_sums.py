@@ -15,7 +15,9 @@ WAIT_SECONDS = 300
 
 def sums(folder: Path, flights: str) -> dict[str, tuple[int, int]]:
     """The number of flights and their distance, by carrier."""
-    files = [str(it) for it in folder.rglob("[!.]*") if it.is_file() and ".tmp" not in it.name]
+    # Files that are being written are in a hidden folder.
+    visible = (it for it in folder.rglob("*") if not any(part.startswith(".") for part in it.relative_to(folder).parts))
+    files = [str(it) for it in visible if it.is_file()]
     if not files:
         return {}
     query = f"SELECT carrier, sum({flights}), sum(distance) FROM read_ndjson(?) GROUP BY ALL"
