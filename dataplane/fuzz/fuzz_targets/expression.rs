@@ -2,17 +2,12 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use table_items::{
-    AttributeValue, Item, Number, Placeholders, SuppliedItem, parse_condition, parse_projection,
-    parse_update,
-};
+use table_items::{AttributeValue, Item, Number, Placeholders, SuppliedItem, parse_condition, parse_projection, parse_update};
 
 fuzz_target!(|text: &str| {
-    let (number, set) =
-        (AttributeValue::Number(7.into()), AttributeValue::StringSet(["S".into()].into()));
+    let (number, set) = (AttributeValue::Number(7.into()), AttributeValue::StringSet(["S".into()].into()));
     let list = AttributeValue::List(vec![number.clone(), set.clone()]);
-    let values =
-        [("n", number), ("s", set), ("l", list), ("t", AttributeValue::String("S".into()))];
+    let values = [("n", number), ("s", set), ("l", list), ("t", AttributeValue::String("S".into()))];
     let mut item = Item::from(values.map(|(name, value)| (name.to_owned(), value)));
     item.insert("m".into(), AttributeValue::Map(item.clone()));
     let values = item.iter().map(|(name, value)| (format!(":{name}"), value.clone())).collect();
@@ -29,9 +24,7 @@ fuzz_target!(|text: &str| {
         if let Ok(update) = parse_update(&format!("{clause} {text}"), &mut placeholders)
             && let Ok(new) = update.apply(&item)
         {
-            assert!(
-                item.keys().all(|name| update.changes(name) || new.get(name) == item.get(name))
-            );
+            assert!(item.keys().all(|name| update.changes(name) || new.get(name) == item.get(name)));
         }
     }
     if let Ok(number) = text.parse::<Number>() {

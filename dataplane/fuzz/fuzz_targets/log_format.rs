@@ -3,9 +3,7 @@
 
 use bytes::Bytes;
 use libfuzzer_sys::fuzz_target;
-use shard_log::format::{
-    BatchHeader, HEADER_BYTES, PackLayout, SegmentHead, decode_batch, encode_batch,
-};
+use shard_log::format::{BatchHeader, HEADER_BYTES, PackLayout, SegmentHead, decode_batch, encode_batch};
 use shard_log::{Batch, bundle, plain_bundle};
 
 fuzz_target!(|input: &[u8]| {

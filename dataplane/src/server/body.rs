@@ -19,7 +19,7 @@ pub(super) const BODY_BYTES_MAX: usize = 20 << 20;
 /// The timeout for a body. The largest one meets it at 100 kbit/s.
 pub(super) const BODY_READ_MAX: Duration = Duration::from_mins(30);
 /// The longest pause within a body, while nobody else needs its memory.
-const BODY_PAUSE_MAX: Duration = Duration::from_secs(60);
+const BODY_PAUSE_MAX: Duration = Duration::from_secs(30);
 /// The largest buffer into which the server reads from an HTTP/1 connection, which is the default of hyper.
 pub(super) const READ_BUFFER_BYTES_MAX: usize = 408 << 10;
 /// The sizes of the bodies whose chunks are worth keeping. Chunks can need twice their size, so a larger body would need more

@@ -456,17 +456,12 @@ fn missing_bodies_do_not_delay_other_clients() {
         assert_eq!(socket.peek(&mut [0]).unwrap_err().kind(), std::io::ErrorKind::WouldBlock);
         socket.set_nonblocking(false).unwrap();
     }
-    // Leat reads some of the bodies until a timeout and refuses the others after a while. The order
-    // does not depend on the order of the connections. All clients can retry.
-    let reasons = ["did not come in time", "Too many requests in chunks"];
-    let mut counts = [0; 2];
+    // Leat waits for all bodies at once, so none is refused because of the others. All clients can retry.
     for mut socket in &stuck {
         let mut response = String::new();
         socket.read_to_string(&mut response).unwrap();
         assert!(response.starts_with("HTTP/1.1 503"), "{response}");
-        let reason = reasons.iter().position(|reason| response.contains(reason));
-        counts[reason.unwrap_or_else(|| panic!("{response}"))] += 1;
+        assert!(response.contains("did not come in time"), "{response}");
     }
-    assert!(counts.iter().all(|&count| 0 < count), "{reasons:?}: {counts:?}");
     assert!(started.elapsed() < std::time::Duration::from_secs(60), "{:?}", started.elapsed());
 }
