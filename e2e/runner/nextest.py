@@ -9,6 +9,7 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 from .commands import run_command
+from .steps import RustTests
 
 PROGRAM = [str(Path("target/cargo-nextest/bin/cargo-nextest").absolute()), "nextest"]
 # The limit for nextest itself. Those of single tests are in .config/nextest.toml.
@@ -36,11 +37,12 @@ class Nextest:
             if test["filter-match"]["status"] == "matches"
         }
 
-    def run_tests(self, filterset: str, threads: int, log: Path) -> Iterator[tuple[str, str | None]]:
+    def run_tests(self, filterset: str, step: RustTests, log: Path) -> Iterator[tuple[str, str | None]]:
         """Yields the name of each test, with its message if it failed."""
         junit = self.store / self.profile / "junit.xml"
         junit.unlink(missing_ok=True)
-        command = [*PROGRAM, "run", *self._options, f"--test-threads={threads}", "-E", filterset]
+        environment = [f"LEAT_PROFILE={step.programs}"] if step.programs else []
+        command = [*environment, *PROGRAM, "run", *self._options, f"--test-threads={step.threads}", "-E", filterset]
         error = run_command(shlex.join(command), log, MINUTES_MAX)
         outcomes = read_junit(junit.replace(log.with_suffix(".xml"))) if junit.exists() else {}
         yield from outcomes.items()

@@ -94,7 +94,7 @@ class Run:
             return
         self._set_up(step.setups)
         with self._section(name) as log:
-            for test, error in self.nextest.run_tests(filterset, step.threads, log):
+            for test, error in self.nextest.run_tests(filterset, step, log):
                 self.report.record(test, error, log)
 
     def _set_up(self, setups: Sequence[Setup]) -> None:

@@ -45,6 +45,8 @@ class RustTests:
     setups: Sequence[Setup] = ()
     requirements: Sequence[Requirement] = ()
     threads: int = 3
+    # Cargo's profile of the programs under test, which a setup must build. By default, the caller's LEAT_PROFILE or debug.
+    programs: str | None = None
 
 
 @dataclass(frozen=True)

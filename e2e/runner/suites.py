@@ -19,6 +19,11 @@ COMPILER = Setup("compiler", "e2e/packages.sh build-essential protobuf-compiler"
 JQ = Setup("jq", "e2e/packages.sh jq:jq")
 NEXTEST = Setup("nextest", "e2e/download.sh nextest")
 BUILD = Setup("build", "cargo build --locked --workspace --bins --tests --keep-going")
+QUICK = Setup(
+    "quick",
+    "env -u RUSTC_WORKSPACE_WRAPPER cargo build --locked --profile quick --package dataplane --bin leat"
+    " --no-default-features",
+)
 PYTHON = Setup("python", "e2e/setup.sh")
 TOOLS = Setup(
     "tools", "e2e/packages.sh curl faketime ffmpeg openssl && e2e/download.sh flights && e2e/download.sh vega"
@@ -90,9 +95,10 @@ AWS_CLI = f"(binary_id(e2e::standalone) & {named('^clients::the_aws_cli_')})"
 ODD_MEDIA = f"(binary_id(e2e::standalone) & {named('^video::unusual_video_', '^video::cameras_with_faults_')})"
 DOWNGRADE = modules("standalone", "packs::downgrade")
 RECOVERY_TO_ICEBERG = modules("standalone", "recovery::model::iceberg")
+LONG_RECOVERY = named("none_of_2000_sequences_")
 STANDALONE = (
     f"(binary_id(e2e::standalone) - {LIBRARIES} - {OFFLINE} - {CAMERAS} - {BROWSERS} - {VIDEO_SDKS} - {AWS_CLI}"
-    f" - {ODD_MEDIA} - {DOWNGRADE} - {REAL_MODELS} - {REAL_FACES} - {RECOVERY_TO_ICEBERG})"
+    f" - {ODD_MEDIA} - {DOWNGRADE} - {REAL_MODELS} - {REAL_FACES} - {RECOVERY_TO_ICEBERG} - {LONG_RECOVERY})"
 )
 MODEL = modules("delivery", "video::model")
 VIDEO_TO_S3 = f"({modules('delivery', 'video')} - {MODEL})"
@@ -166,6 +172,8 @@ CORE = Suite(
         RustTests("crates", CRATES),
         Script("simulator", SIMULATIONS, [COMPILER], [needs.LONG_RUN], minutes_max=150),
         RustTests("standalone", f"{STANDALONE} | {DELIVERY_SMOKE}", [*BASE, ONNX_RUNTIME]),
+        # A debug build would take four times as long.
+        RustTests("recovery", LONG_RECOVERY, [*BASE, QUICK], [needs.LONG_RUN], programs="quick"),
         on_any_cluster("chart", CHART),
         RustTests("pods", SMOKE, [*BASE, CLUSTER], NODES),
     ],

@@ -64,10 +64,16 @@ pub struct Leat {
     reader: Option<JoinHandle<()>>,
 }
 
+/// The directory of the programs that cargo builds with the profile `LEAT_PROFILE`, by default `debug`.
+pub(crate) fn build_directory() -> PathBuf {
+    let profile = std::env::var("LEAT_PROFILE").unwrap_or_else(|_| "debug".to_owned());
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../target").join(profile)
+}
+
 /// The program under test, which `e2e/test.sh` builds.
 #[must_use]
 pub fn program() -> PathBuf {
-    let program = Path::new(env!("CARGO_MANIFEST_DIR")).join("../target/debug/leat");
+    let program = build_directory().join("leat");
     assert!(program.exists(), "{} is missing: run e2e/test.sh, which builds it", program.display());
     program
 }

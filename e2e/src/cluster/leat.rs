@@ -114,8 +114,7 @@ pub fn endpoint(cluster: &Cluster) -> anyhow::Result<String> {
 /// # Errors
 /// The directory does not exist.
 pub fn programs() -> anyhow::Result<PathBuf> {
-    let profile = std::env::var("LEAT_PROFILE").unwrap_or_else(|_| "debug".to_owned());
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../target").join(profile);
+    let folder = crate::leat::build_directory();
     folder.canonicalize().with_context(|| format!("{}: build first", folder.display()))
 }
 

@@ -433,5 +433,11 @@ fn run_sequences(count: u32, lakehouse: Option<&Lakehouse>) {
 
 #[test]
 fn no_sequence_of_actions_loses_a_record_in_silence() {
-    run_sequences(e2e::repetitions(THREADS, 2_000), None);
+    run_sequences(THREADS, None);
+}
+
+#[test]
+#[ignore = "half an hour: run it with e2e/test.sh --long"]
+fn none_of_2000_sequences_loses_a_record_in_silence() {
+    run_sequences(2_000, None);
 }
