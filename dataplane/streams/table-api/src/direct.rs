@@ -1,6 +1,5 @@
 //! Access to items for other parts of Leat, which check the permissions themselves.
 
-use std::ops::Bound;
 use std::sync::Arc;
 
 use aws_protocol::ApiError;
@@ -29,7 +28,7 @@ impl TableService {
         parse: fn(&Item) -> Option<T>,
     ) -> Result<Vec<T>, ApiError> {
         self.read(table, move |items| {
-            items.from(Bound::Unbounded).filter_map(|(_, stored)| parse(&decode(stored))).collect()
+            items.all().filter_map(|(_, stored)| parse(&decode(stored))).collect()
         })
         .await
     }

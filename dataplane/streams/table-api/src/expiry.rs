@@ -1,7 +1,7 @@
 //! Deletes the items whose time to live has passed. Requests start the work, so a table that nobody uses costs nothing.
 
 use std::collections::HashSet;
-use std::ops::{Bound, Range};
+use std::ops::Range;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -62,10 +62,7 @@ async fn sweep(
     };
     let keys = store.read(table, move |items| {
         Vec::from_iter(
-            items
-                .from(Bound::Unbounded)
-                .filter(|(_, stored)| is_expired(stored))
-                .map(|(key, _)| key.to_vec()),
+            items.all().filter(|(_, stored)| is_expired(stored)).map(|(key, _)| key.to_vec()),
         )
     });
     for keys in keys.await?.chunks(CONCURRENT_DELETIONS) {

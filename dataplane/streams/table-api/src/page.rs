@@ -5,20 +5,19 @@ use std::sync::Arc;
 
 use aws_protocol::{ApiError, Encoding, codec};
 use aws_service::{IntoReply, Reply};
-use memchr::memmem;
 use resource_catalog::LeaseTable;
 use resources::LeaseTableSpec;
 use resources::lease_table::TableIndex;
 use serde::{Deserialize, Serialize};
 use table_items::legacy::AttributeConditions;
-use table_items::{AttributeValue, Condition, Item, Projection, SuppliedItem};
-use table_store::StoredItems;
+use table_items::{Condition, Item, Projection, SuppliedItem};
+use table_store::{Index, IndexEntry, StoredItems};
 
 use crate::errors::{ensure, invalid};
 use crate::expressions::{AttributeNames, RequestExpressions};
 use crate::keys::{KeySchema, partition_of};
 use crate::service::{Call, TableService, TableTarget};
-use crate::stored_item::{decode, encode};
+use crate::stored_item::decode;
 
 /// A page ends once it has read this much JSON.
 const PAGE_BYTES: usize = 1 << 20;
@@ -72,20 +71,12 @@ pub(crate) struct PageRequest {
 
 /// The items that an operation reads, before its filter.
 pub(crate) enum KeyRange {
-    Segment {
-        number: u64,
-        count: u64,
-    },
-    Partition {
-        value: Arc<AttributeValue>,
-        prefix: Vec<u8>,
-        condition: Condition,
-        is_forward: bool,
-    },
+    Segment { number: u64, count: u64 },
+    Partition { prefix: Vec<u8>, condition: Condition, is_forward: bool },
 }
 
 /// The key in the index and the key in the table. Without an index, both are the key in the table.
-type Position = (Vec<u8>, Vec<u8>);
+type Position = IndexEntry;
 
 /// The table or the index that is read.
 #[derive(Clone, Copy)]
@@ -197,7 +188,8 @@ impl PageRequest {
             ..PageOutput::default()
         };
         let mut bytes = 0;
-        for stored in view.candidates(items, range, start) {
+        let index = view.index.map(|index| load_index(items, index));
+        for stored in range.candidates(items, index.as_deref(), start) {
             let mut item = decode(stored);
             if !range.has_item(&item) {
                 continue;
@@ -228,6 +220,38 @@ impl PageRequest {
 }
 
 impl KeyRange {
+    /// The stored items of the range's partitions after `start`, in the order of the response.
+    fn candidates<'a>(
+        &'a self,
+        items: &'a StoredItems,
+        index: Option<&'a Index>,
+        start: Option<Position>,
+    ) -> Box<dyn Iterator<Item = &'a [u8]> + 'a> {
+        let (mut lower, mut upper) = match self {
+            KeyRange::Segment { .. } => (Bound::Unbounded, Bound::Unbounded),
+            KeyRange::Partition { prefix, .. } => (
+                Bound::Included((prefix.clone(), Vec::new())),
+                Bound::Excluded((end_of(prefix), Vec::new())),
+            ),
+        };
+        let is_forward = !matches!(self, KeyRange::Partition { is_forward: false, .. });
+        if let Some(start) = start {
+            *(if is_forward { &mut lower } else { &mut upper }) = Bound::Excluded(start);
+        }
+        let found: Box<dyn DoubleEndedIterator<Item = _>> = match index {
+            None => {
+                let keys = [&lower, &upper].map(|it| it.as_ref().map(|(key, _)| key.as_slice()));
+                Box::new(items.range(keys.into()))
+            }
+            Some(index) => {
+                let entries = index.range((lower, upper));
+                Box::new(entries.filter_map(|(key, in_table)| Some((&**key, items.get(in_table)?))))
+            }
+        };
+        let found = found.filter(|(key, _)| self.has_partition(key)).map(|(_, stored)| stored);
+        if is_forward { Box::new(found) } else { Box::new(found.rev()) }
+    }
+
     fn has_partition(&self, key: &[u8]) -> bool {
         match self {
             // All gateways and versions must agree on the hash.
@@ -269,57 +293,17 @@ impl TableView<'_> {
         ensure(is_valid, "ExclusiveStartKey must be the LastEvaluatedKey of the same request")
             .map(|()| position)
     }
+}
 
-    /// The stored items of the range's partitions after `start`, in the order of the response.
-    fn candidates<'a>(
-        self,
-        items: &'a StoredItems,
-        range: &'a KeyRange,
-        start: Option<Position>,
-    ) -> Box<dyn Iterator<Item = &'a [u8]> + 'a> {
-        let after = start.as_ref().map(|(key, _)| Bound::Excluded(key.as_slice()));
-        let is_forward = !matches!(range, KeyRange::Partition { is_forward: false, .. });
-        let mut found: Vec<(Position, &[u8])> = match (self.index, range) {
-            (None, KeyRange::Segment { .. }) => {
-                let rest = items.from(after.unwrap_or(Bound::Unbounded));
-                return Box::new(
-                    rest.filter(|(key, _)| range.has_partition(key)).map(|(_, stored)| stored),
-                );
-            }
-            (None, KeyRange::Partition { prefix, .. }) => {
-                let partition = items
-                    .from(Bound::Included(prefix))
-                    .take_while(|(key, _)| range.has_partition(key));
-                partition.map(|(key, stored)| ((key.to_vec(), key.to_vec()), stored)).collect()
-            }
-            (Some(_), _) => self.index_entries(items, range),
-        };
-        found.retain(|(position, _)| {
-            start
-                .as_ref()
-                .is_none_or(|start| if is_forward { start < position } else { position < start })
-        });
-        found.sort_unstable_by(|a, b| if is_forward { a.0.cmp(&b.0) } else { b.0.cmp(&a.0) });
-        Box::new(found.into_iter().map(|(_, stored)| stored))
-    }
+fn load_index(items: &StoredItems, index: &TableIndex) -> Arc<Index> {
+    let (partition, sort) = (index.partition_key.clone(), index.sort_key.clone());
+    items.index(format!("{partition:?} {sort:?}"), move |stored| {
+        KeySchema { partition: &partition, sort: sort.as_ref() }.encode(&decode(stored)).ok()
+    })
+}
 
-    /// A search in the bytes spares the decoding of most items.
-    fn index_entries<'a>(
-        self,
-        items: &'a StoredItems,
-        range: &KeyRange,
-    ) -> Vec<(Position, &'a [u8])> {
-        let needle = match range {
-            KeyRange::Segment { .. } => encode(&self.keys.partition.name),
-            KeyRange::Partition { value, .. } => encode(&**value),
-        };
-        let finder = memmem::Finder::new(&needle);
-        let entries = items.from(Bound::Unbounded).filter_map(|(key, stored)| {
-            finder.find(stored)?;
-            let index_key =
-                self.keys.encode(&decode(stored)).ok().filter(|key| range.has_partition(key))?;
-            Some(((index_key, key.to_vec()), stored))
-        });
-        entries.collect()
-    }
+/// The lowest key after all that begin with `prefix`. Its first byte is below 255, as part of a length.
+fn end_of(prefix: &[u8]) -> Vec<u8> {
+    let last = prefix.iter().rposition(|byte| *byte < u8::MAX).unwrap_or(0);
+    [&prefix[..last], &[prefix[last] + 1]].concat()
 }

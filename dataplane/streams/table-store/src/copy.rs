@@ -78,7 +78,11 @@ impl TableCopy {
     }
 
     pub(crate) fn check_memory(&mut self) -> Result<(), TableError> {
-        self.memory.resize(self.items.bytes())
+        self.memory.resize(self.items.bytes())?;
+        if !self.memory.keep_spare(self.items.indexes.bytes()) {
+            self.items.indexes.clear();
+        }
+        Ok(())
     }
 
     /// If the changes with the id `own` are among the records, returns the keys that were rejected the first time.

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
+use std::sync::Arc;
 
+use crate::index::{Index, Indexes};
 use crate::record::{KeyChange, SnapshotItem};
 
 /// The limit of [`StoredItems::bytes`]. Concurrent writes of several processes can exceed it slightly.
@@ -17,6 +19,7 @@ pub struct StoredItems {
     /// The version of all keys without an item. Each deletion raises it, so deleted keys need no memory.
     pub(crate) absent_version: u64,
     bytes: usize,
+    pub(crate) indexes: Indexes,
 }
 
 #[derive(Clone)]
@@ -35,11 +38,25 @@ impl StoredItems {
         Some(&self.entries.get(key)?.value)
     }
 
-    /// The keys and values from `start` on, in the order of the keys.
-    pub fn from(&self, start: Bound<&[u8]>) -> impl Iterator<Item = (&[u8], &[u8])> + use<'_> {
-        self.entries
-            .range::<[u8], _>((start, Bound::Unbounded))
-            .map(|(key, entry)| (&**key, &*entry.value))
+    /// All keys and values, in the order of the keys.
+    pub fn all(&self) -> impl Iterator<Item = (&[u8], &[u8])> {
+        self.range((Bound::Unbounded, Bound::Unbounded))
+    }
+
+    pub fn range(
+        &self,
+        keys: (Bound<&[u8]>, Bound<&[u8]>),
+    ) -> impl DoubleEndedIterator<Item = (&[u8], &[u8])> + use<'_> {
+        self.entries.range::<[u8], _>(keys).map(|(key, entry)| (&**key, &*entry.value))
+    }
+
+    /// The items for which `key_of` returns a key, in the order of these keys. Equal definitions must have equal keys.
+    pub fn index(
+        &self,
+        definition: String,
+        key_of: impl Fn(&[u8]) -> Option<Vec<u8>> + Send + Sync + 'static,
+    ) -> Arc<Index> {
+        self.indexes.get_or_build(definition, Arc::new(key_of), self.all())
     }
 
     #[must_use]
@@ -81,8 +98,9 @@ impl StoredItems {
                 self.entries.remove(key)
             }
         };
-        self.bytes = self.bytes + item_bytes(key, value)
-            - item_bytes(key, old.as_ref().map(|old| &*old.value));
+        let old = old.as_ref().map(|old| &*old.value);
+        self.bytes = self.bytes + item_bytes(key, value) - item_bytes(key, old);
+        self.indexes.change(key, old, value);
     }
 
     pub(crate) fn snapshot(&self) -> impl Iterator<Item = SnapshotItem<'_>> {

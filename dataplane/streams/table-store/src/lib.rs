@@ -14,6 +14,7 @@
 mod backup;
 mod copy;
 mod error;
+mod index;
 mod items;
 mod log;
 mod memory;
@@ -24,6 +25,7 @@ mod worker;
 
 pub use backup::TableBackup;
 pub use error::TableError;
+pub use index::{Index, IndexEntry};
 pub use items::{StoredItems, TABLE_BYTES_MAX};
 pub use store::TableStore;
 pub use worker::ItemEdit;

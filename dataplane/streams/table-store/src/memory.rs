@@ -14,6 +14,8 @@ pub(crate) struct TableBudget {
 struct CopySizes {
     by_id: HashMap<u64, usize>,
     total: usize,
+    /// The memory that copies can do without. It is not part of `total`, so it never makes a copy fail.
+    spare: usize,
     last_id: u64,
 }
 
@@ -21,6 +23,7 @@ struct CopySizes {
 pub(crate) struct BudgetShare {
     budget: Arc<TableBudget>,
     id: u64,
+    spare: usize,
 }
 
 impl TableBudget {
@@ -31,7 +34,7 @@ impl TableBudget {
     pub(crate) fn share(self: &Arc<Self>) -> BudgetShare {
         let mut copies = self.copies();
         copies.last_id += 1;
-        BudgetShare { budget: Arc::clone(self), id: copies.last_id }
+        BudgetShare { budget: Arc::clone(self), id: copies.last_id, spare: 0 }
     }
 
     fn copies(&self) -> MutexGuard<'_, CopySizes> {
@@ -50,11 +53,22 @@ impl BudgetShare {
             || copies.by_id.values().map(|other| bytes.min(*other)).sum::<usize>() <= bytes_max;
         fits.then_some(()).ok_or(TableError::NoMemory)
     }
+
+    /// Returns false if there is no room for this much spare memory. The copy must then free all of it.
+    pub(crate) fn keep_spare(&mut self, bytes: usize) -> bool {
+        let mut copies = self.budget.copies();
+        let of_others = copies.spare - self.spare;
+        let fits = copies.total + of_others + bytes <= self.budget.bytes_max;
+        self.spare = if fits { bytes } else { 0 };
+        copies.spare = of_others + self.spare;
+        fits
+    }
 }
 
 impl Drop for BudgetShare {
     fn drop(&mut self) {
         let mut copies = self.budget.copies();
+        copies.spare -= self.spare;
         copies.total -= copies.by_id.remove(&self.id).unwrap_or(0);
     }
 }

@@ -56,7 +56,7 @@ pub(super) async fn run(
         )?;
     }
     let value = partition_value(keys, &condition)?;
-    let range = KeyRange::Partition { prefix: keys.prefix(&value)?, value, condition, is_forward };
+    let range = KeyRange::Partition { prefix: keys.prefix(&value)?, condition, is_forward };
     request.run(service, table, range).await
 }
 
