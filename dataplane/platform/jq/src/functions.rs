@@ -82,7 +82,7 @@ pub(super) fn all() -> impl Iterator<Item = native::Fun<Language>> {
 }
 
 fn own() -> impl Iterator<Item = native::Fun<Language>> {
-    let functions: [Function; 25] = [
+    let functions: [Function; 26] = [
         ("null", v(0), |_| bome(Ok(Value::Null))),
         ("true", v(0), |_| bome(Ok(Value::from(true)))),
         ("false", v(0), |_| bome(Ok(Value::from(false)))),
@@ -110,6 +110,7 @@ fn own() -> impl Iterator<Item = native::Fun<Language>> {
         }),
         ("delpaths", v(1), |cv| unary(cv, |it, paths| remove_paths(it, &paths))),
         ("unguarded_change", [Bind::Var(()), Bind::Fun(())].into(), change),
+        ("unguarded_add_each", v(1), add_each),
         ("unguarded_matches", v(2), |cv| bome(pattern::run(cv, Wanted::Matches))),
         ("unguarded_test", v(2), |cv| bome(pattern::run(cv, Wanted::Any))),
         ("unguarded_split", v(2), |cv| bome(pattern::run(cv, Wanted::AllText))),
@@ -124,6 +125,13 @@ fn change(mut cv: Cv<'_, Language>) -> ValXs<'_, <Language as DataT>::V<'_>> {
         change.run((context.clone(), before)).next().transpose()
     });
     Box::new(std::iter::once(changed))
+}
+
+/// Adds each item of the argument to the input. The last addition can change the input in place.
+fn add_each(mut cv: Cv<'_, Language>) -> ValXs<'_, <Language as DataT>::V<'_>> {
+    let items = Vec::from_iter(cv.0.pop_var().values());
+    let sums = std::iter::repeat_n(cv.1, items.len()).zip(items);
+    Box::new(sums.map(|(input, item)| Ok((input + item?)?)))
 }
 
 fn problem_with(value: &Value, problem: &Value) -> Error {

@@ -127,7 +127,7 @@ def reverse: [.[length - 1 - range(0; length)]];
 def flatten($depth):
   def flat($depth):
     reduce .[] as $item ([];
-      if ($item | type) == "array" and 0 < $depth then . + ($item | flat($depth - 1)) else . + [$item] end);
+      . + ($item | if type == "array" and 0 < $depth then flat($depth - 1) else [.] end));
   if $depth < 0 then error("flatten depth must not be negative") else flat($depth) end;
 def flatten: flatten(1e9);
 def transpose:
@@ -161,8 +161,12 @@ def split($pattern; $flags): [unguarded_split($pattern; $flags + "g")[] | string
 def splits($pattern; $flags): split($pattern; $flags)[];
 def splits($pattern): splits($pattern; null);
 def sub($pattern; new; $flags):
-  reduce unguarded_split($pattern; $flags)[] as $part ("";
-    . + ($part | if type == "string" then . else _named | new end));
+  # Without named groups, all matches have the same replacement.
+  def same($new):
+    if ($new | map(type)) == ["string"] then join($new[0]) else reduce .[1:][] as $text (.[0]; . + $new[] + $text) end;
+  unguarded_split($pattern; $flags)
+  | if (.[1] | type) == "string" then same([{} | new])
+    else reduce .[] as $part (""; . + ($part | if type == "string" then . else new end)) end;
 def sub($pattern; new): sub($pattern; new; "");
 def gsub($pattern; new; $flags): sub($pattern; new; $flags + "g");
 def gsub($pattern; new): sub($pattern; new; "g");

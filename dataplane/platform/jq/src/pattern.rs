@@ -40,7 +40,7 @@ pub(super) enum Wanted {
     /// Whether there is one.
     Any,
     Matches,
-    /// The text between them and the matches, alternately.
+    /// The texts between them. If the expression has named groups, these alternate with the texts.
     AllText,
 }
 
@@ -58,6 +58,7 @@ pub(super) fn run(mut cv: Cv<'_, Language>, wanted: Wanted) -> ValueR {
     let pattern = cached(&String::from_utf8_lossy(pattern), &String::from_utf8_lossy(flags))?;
     let text = &*String::from_utf8_lossy(input);
 
+    let has_names = pattern.regex.capture_names().any(|name| name.is_some());
     let mut out = Vec::new();
     let mut written = 0;
     let mut chars = Chars { text, at: 0, count: 0 };
@@ -69,9 +70,11 @@ pub(super) fn run(mut cv: Cv<'_, Language>, wanted: Wanted) -> ValueR {
         }
         if wanted == Wanted::AllText {
             out.push(Value::text(&text[written..whole.start()]));
+            out.extend(has_names.then(|| named_groups(&pattern.regex, &found)));
             written = whole.end();
+        } else {
+            out.push(describe(&pattern.regex, &found, &mut chars));
         }
-        out.push(describe(&pattern.regex, &found, &mut chars));
         start = whole.end();
         if whole.range().is_empty() {
             start += text[start..].chars().next().map_or(1, char::len_utf8);
@@ -88,11 +91,22 @@ pub(super) fn run(mut cv: Cv<'_, Language>, wanted: Wanted) -> ValueR {
 
 fn search<'t>(regex: &Regex, text: &'t str, at: usize) -> Result<Option<Captures<'t, str>>, Error> {
     meter::work(meter::STEP);
-    meter::read(text.len() - at);
     let started = Instant::now();
     let found = regex.captures_from_pos(text, at);
     meter::time(started.elapsed());
+    let whole = found.as_ref().ok().and_then(|found| found.as_ref()?.get(0));
+    meter::read(whole.map_or(text.len(), |whole| whole.end()).saturating_sub(at));
     found.map_err(|error| Error::str(format_args!("regular expression: {error}")))
+}
+
+/// An object with the text of each named group. An empty match has no groups.
+fn named_groups(regex: &Regex, found: &Captures<'_, str>) -> Value {
+    let has_groups = found.get(0).is_some_and(|whole| !whole.range().is_empty());
+    let groups = regex.capture_names().zip(found.iter()).filter(|_| has_groups);
+    let named = groups.filter_map(|(name, group)| {
+        Some((Value::text(name?), group.map_or(Value::Null, |it| Value::text(it.as_str()))))
+    });
+    named.collect()
 }
 
 /// Describes a match as jq does. An empty match has no groups.

@@ -6,6 +6,7 @@ use std::cell::Cell;
 use jaq_core::load::Arena;
 use jaq_core::load::lex::StrPart;
 use jaq_core::load::parse::{BinaryOp, Def, Pattern, Term as AnyTerm};
+use jaq_core::ops::Math;
 use jaq_core::path::{Opt, Part, Path};
 
 pub(super) type Term<'a> = AnyTerm<&'a str>;
@@ -94,13 +95,23 @@ impl<'a> Names<'a> {
         mut arguments: Vec<Term<'a>>,
     ) -> Term<'a> {
         if let ("reduce", [_, update]) = (kind, arguments.as_mut_slice())
-            && !self.is_library
             && !has_one_result(update)
         {
-            let results = Term::Arr(Some(Box::new(std::mem::take(update))));
-            let last = Term::Neg(Box::new(Term::Num("1")));
-            *update =
-                Term::Path(Box::new(results), Path(vec![(Part::Index(last), Opt::Essential)]));
+            *update = match std::mem::take(update) {
+                // While `right` can have further results, the state is shared, and each addition would copy it.
+                Term::BinOp(left, BinaryOp::Math(Math::Add), right)
+                    if matches!(*left, Term::Id) =>
+                {
+                    Term::Call("unguarded_add_each", vec![Term::Arr(Some(right))])
+                }
+                other => other,
+            };
+            if !self.is_library {
+                let results = Term::Arr(Some(Box::new(std::mem::take(update))));
+                let last = Term::Neg(Box::new(Term::Num("1")));
+                *update =
+                    Term::Path(Box::new(results), Path(vec![(Part::Index(last), Opt::Essential)]));
+            }
         }
         let (source, pattern) = match patterns.pop() {
             Some(only) if patterns.is_empty() => (source, only),

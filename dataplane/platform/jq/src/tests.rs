@@ -52,6 +52,27 @@ fn each_value_is_a_record() {
 }
 
 #[test]
+fn results_that_grow_step_by_step_are_not_copied_in_each_step() {
+    for (program, length) in [
+        (r#""words " * 100000 | gsub(" "; "_")"#, 600_000),
+        (r#""a=1 " * 10000 | gsub("(?<name>[a-z])="; .name + .name)"#, 40_000),
+        (r#""words " * 20000 | [splits(" ")]"#, 20_001),
+        ("[range(10000) | {key: tostring, value: .}] | from_entries", 10_000),
+        ("[range(10000) | [., .]] | flatten", 20_000),
+        ("reduce range(20000) as $it ([]; . + ($it | tostring | explode))", 88_890),
+    ] {
+        assert_eq!(run(&format!("{program} | length"), b"0"), format!("<{length}>"), "{program}");
+    }
+    check("[reduce (1, 2) as $it (0; . + ($it, 10))]", "0", expect!["<[20]>"]);
+    check(
+        r#""a b c" | [gsub(" "; "1", null)]"#,
+        "0",
+        expect![[r#"<["a1b1c","a1bc","ab1c","abc"]>"#]],
+    );
+    check("reduce (1, 2) as $it (0; . + empty)", "0", expect!["<null>"]);
+}
+
+#[test]
 fn a_string_is_written_unchanged() {
     check(
         r#""\(.a);\(.b)""#,
