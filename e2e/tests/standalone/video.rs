@@ -28,6 +28,13 @@ fn recorded_media_is_acknowledged_stored_and_played() {
     succeeds(script("video/video_cases.py", &leat).current_dir(directory.path()));
 }
 
+#[test]
+fn ranges_of_producer_time_have_all_fragments_of_late_uploads() {
+    let directory = tempfile::tempdir().unwrap();
+    let leat = leat_with(directory.path(), &video_stream("gate", "retentionHours: 24"));
+    succeeds(&mut script("video/video_producer_times.py", &leat));
+}
+
 /// Starts Leat with these resources.
 pub(crate) fn leat_with(directory: &Path, yaml: &str) -> Leat {
     let manifest = directory.join("resources.yaml");

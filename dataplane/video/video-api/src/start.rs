@@ -46,7 +46,7 @@ impl Start {
                 let from =
                     store.offset_before(clock, time_ms).await.map_err(|it| read_error(&it))?;
                 let mut found = None;
-                let end = store.scan(from, |indexed, _| {
+                let end = store.scan_times(from, (clock, time_ms..=u64::MAX), |indexed, _| {
                     let entry = &indexed.entry;
                     if time_ms < entry.start(clock) + entry.length_ms.max(1) {
                         found = Some(indexed.offset);

@@ -22,6 +22,7 @@ mod reader;
 mod recording;
 mod store;
 mod stream_state;
+mod time_blocks;
 mod video_store;
 mod warm_bucket;
 

@@ -1,6 +1,7 @@
 //! The fragments of a video stream, in its two shards and in its bucket.
 
-use std::ops::ControlFlow;
+use std::ops::{ControlFlow, RangeInclusive};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -11,6 +12,7 @@ use shard_log::RecordBuffer;
 use crate::entry::{FragmentEntry, SelectorClock};
 use crate::fragment_number::FragmentNumber;
 use crate::memory::StreamMemory;
+use crate::time_blocks::{BLOCK_ENTRIES, BlockScan, TimeBlocks};
 use crate::warm_bucket::{Extent, WarmBucket};
 
 pub(crate) const MEDIA_SHARD: ShardId = ShardId(0);
@@ -39,6 +41,7 @@ pub struct FragmentStore {
     pub(crate) bucket: Option<WarmBucket>,
     /// For the fragments that clients read.
     pub memory: StreamMemory,
+    pub(crate) time_blocks: Arc<Mutex<TimeBlocks>>,
 }
 
 /// Media cannot be read at the moment.
@@ -216,6 +219,53 @@ impl FragmentStore {
         }
     }
 
+    /// Like [`scan`](Self::scan), but it may leave out entries that have no media of these times.
+    pub async fn scan_times(
+        &self,
+        mut from: Offset,
+        (clock, times): (SelectorClock, RangeInclusive<u64>),
+        mut visit: impl FnMut(Indexed, UnixMillis) -> ControlFlow<()>,
+    ) -> Result<Offset, ReadError> {
+        if clock == SelectorClock::Server {
+            return self.scan(from, visit).await;
+        }
+        self.check_time_blocks().await?;
+        loop {
+            from = self.time_blocks().skip(from, &times);
+            let (mut spans, mut skipped_to) = (BlockScan::default(), None);
+            let scanned = self.scan(from, |indexed, arrived| {
+                let (at, mut blocks) = (indexed.offset, self.time_blocks());
+                spans.add(at, &indexed.entry, &mut blocks);
+                if at.0.is_multiple_of(BLOCK_ENTRIES) {
+                    skipped_to = Some(blocks.skip(at, &times)).filter(|next| at < *next);
+                }
+                drop(blocks);
+                if skipped_to.is_some() { ControlFlow::Break(()) } else { visit(indexed, arrived) }
+            });
+            let end = scanned.await?;
+            match skipped_to {
+                Some(next) => from = next,
+                None => return Ok(end),
+            }
+        }
+    }
+
+    /// Forgets the blocks that have expired, or all of them if the index has been restored to an earlier state.
+    async fn check_time_blocks(&self) -> Result<(), ReadError> {
+        let Some((at, number)) = self.time_blocks().last else { return Ok(()) };
+        let start = self.index.start_offset().await?;
+        let found = self.entry_from(at).await?;
+        match found.is_some_and(|it| (it.offset, it.entry.number) == (at, number)) {
+            true => self.time_blocks().trim(start),
+            false => *self.time_blocks() = TimeBlocks::default(),
+        }
+        Ok(())
+    }
+
+    fn time_blocks(&self) -> MutexGuard<'_, TimeBlocks> {
+        self.time_blocks.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     /// The entry at this offset, or the next one.
     pub async fn entry_from(&self, from: Offset) -> Result<Option<Indexed>, ReadError> {
         let mut found = None;
@@ -279,7 +329,7 @@ impl FragmentStore {
         let mut selected = Vec::new();
         let mut next = None;
         let end = UnixMillis(range.end_ms).saturating_add(ARRIVAL_MAX);
-        self.scan(from, |indexed, arrived| {
+        self.scan_times(from, (range.clock, range.start_ms..=range.end_ms), |indexed, arrived| {
             // Producers can send media long after its time.
             if range.clock == SelectorClock::Server && end < arrived {
                 return ControlFlow::Break(());

@@ -12,6 +12,7 @@ use crate::entry::FragmentEntry;
 use crate::fragment_number::FragmentNumber;
 use crate::memory::{StreamMemory, VideoMemory};
 use crate::store::{FragmentStore, Indexed};
+use crate::time_blocks::TimeBlocks;
 
 /// Producers connect again at once when their connection is closed. After a failure, they have to wait this long.
 const FAILURE_PAUSE: Duration = Duration::from_secs(1);
@@ -32,6 +33,7 @@ impl StreamStates {
         let mut states = self.states.lock().unwrap_or_else(PoisonError::into_inner);
         let new = || StreamState {
             memory: self.memory.new_share(),
+            time_blocks: Arc::default(),
             last_millis: Mutex::default(),
             last: tokio::sync::Mutex::default(),
             failed_ms: AtomicU64::default(),
@@ -48,6 +50,7 @@ impl StreamStates {
 #[derive(Debug)]
 pub(crate) struct StreamState {
     pub(crate) memory: StreamMemory,
+    pub(crate) time_blocks: Arc<Mutex<TimeBlocks>>,
     /// The time in the latest fragment number.
     last_millis: Mutex<u64>,
     /// The last entry, once it was read. The lock makes sure that entries are in the order of their `breaks`.

@@ -70,11 +70,13 @@ impl VideoStore {
         let hidden = hidden.filter(|it| matches!(it.phase, Phase::Active | Phase::Updating));
         let hidden = hidden.ok_or(NotReady)?;
         let handle = |shard| self.options.shards.find(hidden.uid, shard).ok_or(NotReady);
+        let state = self.states.get(stream.uid);
         Ok(FragmentStore {
             media: handle(MEDIA_SHARD)?,
             index: handle(INDEX_SHARD)?,
             bucket: WarmBucket::of(stream, &self.options.buckets),
-            memory: self.states.get(stream.uid).memory.clone(),
+            memory: state.memory.clone(),
+            time_blocks: Arc::clone(&state.time_blocks),
         })
     }
 
