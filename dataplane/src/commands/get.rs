@@ -290,7 +290,7 @@ async fn describe_delivery(
     let destination = &delivery["Destinations"][0];
     let members = destination.as_object().into_iter().flat_map(|members| members.keys());
     let of_aws = members.filter_map(|name| name.strip_suffix("DestinationDescription")).next_back();
-    let status = own_status(leat, "GetDeliveryStatus", name).await;
+    let status = own_status(leat, "GetDeliveryStatus", &json!({"Name": name})).await;
     let refusals = status["Refusals"].as_array().into_iter().flatten();
     let refused = refusals.filter_map(|it| it["Records"].as_u64()).sum();
     Ok(vec![
@@ -314,7 +314,8 @@ async fn describe_application(
     let request = json!({"ApplicationName": summary["ApplicationName"]});
     let reply: Value = client.call("DescribeApplication", &request).await?;
     let application = &reply["ApplicationDetail"];
-    let status = own_status(leat, "GetApplicationStatus", &summary["ApplicationName"]).await;
+    let request = json!({"Name": summary["ApplicationName"], "WithoutPlan": true});
+    let status = own_status(leat, "GetApplicationStatus", &request).await;
     let refused = status["Progress"]["Refused"].as_u64().unwrap_or(0);
     Ok(vec![
         cell(&application["ApplicationName"]),
@@ -349,10 +350,11 @@ async fn describe_camera(client: &Client, camera: &Value) -> Row {
 }
 
 /// The status that only Leat has. It is null for AWS, and for versions of Leat without it.
-async fn own_status(leat: Option<&Client>, operation: &str, name: &Value) -> Value {
+async fn own_status(leat: Option<&Client>, operation: &str, request: &Value) -> Value {
     let Some(leat) = leat else { return Value::Null };
-    leat.call(operation, &json!({"Name": name})).await.unwrap_or_else(|error| {
-        note(&format!("warning: the refused records of {} are unknown: {error}", cell(name)));
+    leat.call(operation, request).await.unwrap_or_else(|error| {
+        let name = cell(&request["Name"]);
+        note(&format!("warning: the refused records of {name} are unknown: {error}"));
         Value::Null
     })
 }

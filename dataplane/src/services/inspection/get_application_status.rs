@@ -10,7 +10,7 @@ use aws_service::{Body, Permission, ResourceTarget};
 use model::StreamName;
 use resource_catalog::Application;
 use resources::analytics_app::{AppProgress, Runtime, SqlApp};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use ts_rs::TS;
 
 use super::queue::WorkQueue;
@@ -20,6 +20,13 @@ static PLANS: WorkQueue = WorkQueue::new(32, 1);
 
 /// The last outline of each application, with the settings that it belongs to.
 pub(super) type Outlines = Mutex<BTreeMap<StreamName, (SqlApp, Outline)>>;
+
+#[derive(Default, Deserialize)]
+#[serde(rename_all = "PascalCase", default)]
+pub(super) struct Request {
+    /// Leaves out the plan, the inputs and the outputs, which need a process of their own.
+    without_plan: bool,
+}
 
 #[derive(Serialize, TS)]
 #[serde(rename_all = "PascalCase")]
@@ -55,16 +62,21 @@ pub(super) struct ApplicationProgress {
 
 pub(super) const PERMISSION: Permission = Permission::new("get");
 
-pub(super) fn check(call: &Call<'_>) -> Result<(ResourceTarget<Arc<Application>>, ()), ApiError> {
-    Ok((named(call, APPLICATIONS, &*call.service.catalogs.applications)?, ()))
+pub(super) fn check(
+    call: &Call<'_>,
+) -> Result<(ResourceTarget<Arc<Application>>, Request), ApiError> {
+    Ok((named(call, APPLICATIONS, &*call.service.catalogs.applications)?, call.decode()?))
 }
 
 pub(super) async fn run(
     service: &InspectionService,
     application: Arc<Application>,
-    (): (),
+    request: Request,
 ) -> Result<Body<ApplicationStatus>, ApiError> {
-    let Outline { inputs, outputs, plan } = outline(service, &application).await?;
+    let Outline { inputs, outputs, plan } = match request.without_plan {
+        true => Outline::default(),
+        false => outline(service, &application).await?,
+    };
     let is_sql = application.spec.runtime == Runtime::Sql;
     let progress = (service.application_progress)(&application).filter(|_| is_sql);
     let error = match &service.flink {
