@@ -17,7 +17,7 @@ mod pasted;
 
 /// The maximum size of a file, in bytes.
 const BYTES_MAX: usize = 1 << 20;
-/// Finding the line of an error takes time.
+/// More errors would hide the first ones.
 const ERRORS_MAX: usize = 20;
 
 /// An error in a manifest file. Lines count from 1 at the start of the file.
@@ -79,7 +79,7 @@ macro_rules! manifests {
 
         impl Manifest {
             /// `None` for an unknown kind.
-            fn read(document: &Document<'_>, of: &TypeMeta) -> Option<Result<Manifest, Fault>> {
+            fn read(document: &Document, of: &TypeMeta) -> Option<Result<Manifest, Fault>> {
                 Some(match (of.api_version.as_str(), of.kind.as_str()) {
                     $((API_VERSION, stringify!($kind)) => document.read().map(Manifest::$kind),)*
                     ("v1", "Secret") => document.read().map(Manifest::Secret),
@@ -102,7 +102,10 @@ macro_rules! manifests {
             /// All errors in the resource.
             pub fn validate(&self) -> Result<(), Vec<SpecError>> {
                 match self {
-                    $(Manifest::$kind(resource) => $validate(&**resource).map(drop),)*
+                    $(Manifest::$kind(resource) => {
+                        $validate(&**resource)?;
+                        validate::validate_tags(&resource.spec)
+                    })*
                     Manifest::Secret(_) | Manifest::ConfigMap(_) => Ok(()),
                 }
             }
@@ -111,7 +114,7 @@ macro_rules! manifests {
 }
 
 manifests! {
-    Stream: validate::validate,
+    Stream: validate::validate_stream_and_schema,
     DeliveryStream: validate::validate_delivery_stream,
     AnalyticsApp: validate::validate_analytics_app,
     AnalyticsSnapshot: validate::validate_analytics_snapshot,
@@ -134,9 +137,7 @@ impl Manifest {
     /// `number` is the position of the resource in the result of [`parse_manifests`] for the same file.
     #[must_use]
     pub fn line_of(yaml: &str, number: usize, field: &str) -> Option<usize> {
-        let parsed = documents(yaml).map_while(Result::ok);
-        let document = parsed.filter(|document| !document.value.is_null()).nth(number)?;
-        Some(document.line_of(field))
+        Some(documents(yaml).map_while(Result::ok).nth(number)?.line_of(field))
     }
 
     /// The fields that name a directory or a file of the server, with their paths.
@@ -206,7 +207,7 @@ impl Manifest {
     }
 }
 
-#[derive(Deserialize, Serialize)]
+#[derive(Deserialize)]
 #[serde(rename_all = "camelCase", expecting = "a resource with apiVersion and kind")]
 struct TypeMeta {
     api_version: String,
@@ -230,7 +231,6 @@ pub fn parse_manifests(yaml: &str) -> Result<Vec<Manifest>, Vec<ManifestError>> 
         let document =
             document.and_then(|it| pasted::misplaced_key(yaml, &it.value).map_or(Ok(it), Err));
         match document {
-            Ok(document) if document.value.is_null() => {}
             Ok(document) => match parse_document(&document) {
                 Ok(manifest) => manifests.push(manifest),
                 Err(error) => errors.push(error),
@@ -249,7 +249,7 @@ pub fn parse_manifests(yaml: &str) -> Result<Vec<Manifest>, Vec<ManifestError>> 
     Err(errors)
 }
 
-fn parse_document(document: &Document<'_>) -> Result<Manifest, ManifestError> {
+fn parse_document(document: &Document) -> Result<Manifest, ManifestError> {
     let malformed = |Fault { line, what }| {
         let resource = resource(&document.value);
         ManifestError::Malformed { line, resource, what }
@@ -357,6 +357,64 @@ mod tests {
         }
         let text = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: text}\ndata:\n  a: |\n    b\n    \t\u{a0}c\n    ```\n";
         check(text, "text");
+    }
+
+    #[test]
+    fn aliases_and_nesting_have_limits() {
+        let too_much = "line 4: the file has more than 250000 values or 4 MiB of text, including";
+        let text = format!("[&a {}, {}]", "x".repeat(100_000), "*a, ".repeat(4_000));
+        let doubled = (1..30).map(|it| format!("&a{it} [*a{0}, *a{0}], ", it - 1));
+        let doubled = format!("[&a0 [], {}]", String::from_iter(doubled));
+        for (spec, want) in [
+            (text, too_much),
+            (doubled, too_much),
+            (
+                "[a,".repeat(100) + &"]".repeat(100),
+                "line 4: values are nested more than 64 levels deep",
+            ),
+            ("[".repeat(1_000_000), "line 4: "),
+            ("{tags: {a: &team b, c: *team}, <<: {shardCount: 2}}".to_owned(), "a b"),
+        ] {
+            check(&two(&spec, "sizeMiB: 5"), want);
+        }
+    }
+
+    #[test]
+    fn a_manifest_has_the_limits_of_the_api() {
+        let many = String::from_iter((0..51).map(|it| format!("t{it}: a, ")));
+        for (spec, want) in [
+            (format!("{{tags: {{{many}}}}}"), "spec.tags: "),
+            (
+                format!("{{tags: {{a: {}}}}}", "b".repeat(257)),
+                "spec.tags.a: a tag has a key of 1 to",
+            ),
+            ("{tags: {'': b}}".to_owned(), "spec.tags.: a tag has a key of 1 to"),
+            ("{shardsPerPod: 1001}".to_owned(), "spec.shardsPerPod: 1001; set"),
+        ] {
+            let errors = parse_manifests(&two(&spec, "sizeMiB: 5")).unwrap()[0].validate();
+            let error = errors.unwrap_err()[0].to_string();
+            assert!(error.starts_with(want), "{error}");
+        }
+    }
+
+    #[test]
+    fn texts_need_no_quotes_unless_they_are_numbers_or_booleans() {
+        for text in [
+            "no",
+            "on",
+            "y",
+            "007",
+            "1_000",
+            "0X1F",
+            "2026-01-02",
+            "1.2.3",
+            "1:30",
+            "nan",
+            "12e4567",
+        ] {
+            let parsed = parse_manifests(&two(&format!("\n  tags:\n    a: {text}"), "sizeMiB: 5"));
+            assert_eq!(serde_json::json!(parsed.unwrap()[0])["spec"]["tags"]["a"], text);
+        }
     }
 
     #[test]

@@ -101,6 +101,30 @@ pub enum ValidMode {
     OnDemand { min: u32, max: u32 },
 }
 
+/// Validates a stream that no API server has checked against its schema.
+pub(crate) fn validate_stream_and_schema(stream: &Stream) -> Result<(), Vec<SpecError>> {
+    validate(stream)?;
+    let mut refusals = Refusals::default();
+    bounds::check::<Stream>(&stream.spec, &mut refusals);
+    refusals.into_result()
+}
+
+/// Checks the lengths of tags, which a schema cannot state for keys. They are the same in all AWS services.
+pub(crate) fn validate_tags(spec: &impl serde::Serialize) -> Result<(), Vec<SpecError>> {
+    let (key_max, value_max) = (limits::TAG_KEY_CHARS_MAX, limits::TAG_VALUE_CHARS_MAX);
+    let (spec, mut refusals) = (serde_json::json!(spec), Refusals::default());
+    for (key, value) in spec["tags"].as_object().into_iter().flatten() {
+        let value_chars = value.as_str().unwrap_or_default().chars().count();
+        if !(1..=key_max).contains(&key.chars().count()) || value_max < value_chars {
+            let what = format!(
+                "a tag has a key of 1 to {key_max} characters, and a value of at most {value_max}"
+            );
+            refusals.refuse(format!("spec.tags.{key:.key_max$}"), what);
+        }
+    }
+    refusals.into_result()
+}
+
 /// Validates a stream.
 ///
 /// # Errors

@@ -1,22 +1,37 @@
 //! One document of a YAML file, whose errors name the field and its line.
 //!
-//! Resources are read from a [`Value`], as strictly as Kubernetes reads them. A `Value` has no positions. After an
-//! error, the text is therefore parsed again.
+//! Resources are read from a [`Value`], as strictly as Kubernetes reads them. The lines of its fields are kept beside it.
 
+use std::collections::BTreeMap;
 use std::fmt;
+use std::ops::Range;
 
-use serde::de::{
-    self, DeserializeOwned, DeserializeSeed, IgnoredAny, MapAccess, SeqAccess, Visitor,
-};
-use serde::{Deserialize, Deserializer, Serialize};
-use serde_yaml::Value;
+use serde::de::{DeserializeOwned, MapAccess, SeqAccess, Visitor};
+use serde::{Deserialize, Deserializer};
+use serde_path_to_error::Segment;
+use serde_saphyr::budget::BudgetBreach;
+use serde_saphyr::{Location, NonFiniteFloatPolicy, Spanned};
+use serde_yaml::{Mapping, Value};
 
-pub(super) struct Document<'a> {
-    /// The whole file, because lines count from its start.
-    yaml: &'a str,
-    /// The position of the document in the file, from 0.
-    number: usize,
+/// The limits of a file after its aliases have been replaced. Its own size says nothing about them.
+const VALUES_MAX: usize = 250_000;
+const TEXT_MIB_MAX: usize = 4;
+const DEPTH_MAX: usize = 64;
+
+pub(super) struct Document {
     pub(super) value: Value,
+    lines: Lines,
+}
+
+/// The line of a value in the file, from 1, and those of its fields or items.
+#[derive(Default)]
+struct Lines {
+    own: usize,
+    /// That of its key, if it is a field.
+    key: Option<usize>,
+    /// Where the text of the value is.
+    bytes: Range<usize>,
+    inner: BTreeMap<String, Lines>,
 }
 
 /// An error, and its line in the file, from 1.
@@ -25,169 +40,200 @@ pub(super) struct Fault {
     pub(super) what: String,
 }
 
-/// Parses a file. After a syntax error, the iterator may return the same error forever.
-pub(super) fn documents(yaml: &str) -> impl Iterator<Item = Result<Document<'_>, Fault>> {
-    let parsed = serde_yaml::Deserializer::from_str(yaml).enumerate();
-    parsed.map(move |(number, document)| match Value::deserialize(document) {
-        Ok(value) => Ok(Document { yaml, number, value }),
-        Err(error) => Err(Fault::new(&error)),
+/// Parses a file, and skips empty documents. What follows an error is not reliable.
+pub(super) fn documents(yaml: &str) -> impl Iterator<Item = Result<Document, Fault>> {
+    // Scalars follow the core schema of YAML 1.2, so `no` and `007` are texts.
+    let options = serde_saphyr::options! {
+        budget: serde_saphyr::budget! {
+            max_nodes: VALUES_MAX,
+            max_recorded_anchor_events: 2 * VALUES_MAX,
+            max_aliases: VALUES_MAX,
+            max_anchors: VALUES_MAX,
+            max_documents: VALUES_MAX,
+            max_total_scalar_bytes: TEXT_MIB_MAX << 20,
+            max_recorded_anchor_bytes: TEXT_MIB_MAX << 20,
+            max_depth: DEPTH_MAX,
+            enforce_alias_anchor_ratio: false,
+        },
+        strict_booleans: true,
+        leading_zero_numbers_as_strings: true,
+        allow_numeric_underscores: false,
+        lowercase_radix_prefixes_only: true,
+        non_finite_float_policy: NonFiniteFloatPolicy::PassThrough,
+        with_snippet: false,
+    };
+    let parsed = serde_saphyr::iter_from_str_with_options::<Spanned<Document>>(yaml, options);
+    parsed.map(|parsed| {
+        let mut document = Document::placed(parsed.map_err(|error| Fault::new(&error))?);
+        restore_overflows(&mut document.value, &document.lines, yaml);
+        Ok(document)
     })
 }
 
-impl Fault {
-    fn new(error: &serde_yaml::Error) -> Fault {
-        let text = error.to_string();
-        match error.location() {
-            None => Fault { line: 1, what: text },
-            Some(at) => {
-                let position = format!(" at line {} column {}", at.line(), at.column());
-                Fault { line: at.line(), what: text.replacen(&position, "", 1) }
+/// For Kubernetes, a value like the commit `12e4567` is a text, because no number is that large. The parser reads infinity.
+fn restore_overflows(value: &mut Value, lines: &Lines, yaml: &str) {
+    let restore = |step: Option<&str>, value| {
+        if let Some(lines) = step.and_then(|step| lines.inner.get(step)) {
+            restore_overflows(value, lines, yaml);
+        }
+    };
+    match value {
+        Value::Mapping(fields) => fields.iter_mut().for_each(|(key, it)| restore(key.as_str(), it)),
+        Value::Sequence(items) => {
+            (0..).zip(items).for_each(|(at, it): (u32, _)| restore(Some(&at.to_string()), it));
+        }
+        Value::Number(number) if number.is_infinite() => {
+            if let Some(text) = yaml.get(lines.bytes.clone()).filter(|it| it.contains(['e', 'E'])) {
+                *value = text.into();
             }
         }
+        _ => {}
     }
 }
 
-impl Document<'_> {
-    pub(super) fn read<T: DeserializeOwned + Serialize>(&self) -> Result<T, Fault> {
-        let error = match T::deserialize(&self.value) {
-            Ok(read) => return Ok(read),
-            Err(error) => error,
+impl Fault {
+    fn new(error: &serde_saphyr::Error) -> Fault {
+        let at = error.location().unwrap_or(Location::UNKNOWN);
+        let what = match error.budget_breach() {
+            Some(BudgetBreach::Depth { .. }) => {
+                format!("values are nested more than {DEPTH_MAX} levels deep")
+            }
+            Some(_) => format!(
+                "the file has more than {VALUES_MAX} values or {TEXT_MIB_MAX} MiB of text, including all that its aliases repeat"
+            ),
+            None => {
+                let position = format!(" at line {}, column {}", at.line(), at.column());
+                error.to_string().replacen(&position, "", 1)
+            }
         };
-        let lenient = T::deserialize(self.parser()).map_err(|error| Fault::new(&error))?;
-        // From text, also a number or a boolean is read as a string where a string is expected.
-        let read = serde_yaml::to_value(lenient).unwrap_or(Value::Null);
-        Err(match find_unquoted(&self.value, &read, "") {
-            None => Fault { line: self.line_of(""), what: error.to_string() },
-            Some((field, found)) => Fault {
-                line: self.line_of(&field),
-                what: format!("{field}: found {found}, expected a string: write it in quotes"),
-            },
+        Fault { line: (at.line() as usize).max(1), what }
+    }
+}
+
+impl Document {
+    fn placed(Spanned { mut value, referenced, defined, .. }: Spanned<Document>) -> Document {
+        let span = defined.span();
+        let [start, length] =
+            [span.byte_offset(), span.byte_len()].map(|it| it.unwrap_or(0) as usize);
+        (value.lines.own, value.lines.bytes) = (referenced.line() as usize, start..start + length);
+        value
+    }
+
+    pub(super) fn read<T: DeserializeOwned>(&self) -> Result<T, Fault> {
+        serde_path_to_error::deserialize(&self.value).map_err(|error| {
+            let mut path = Vec::from_iter(error.path());
+            let lines = self.lines_at(path.iter().map(|step| match step {
+                Segment::Seq { index } => index.to_string(),
+                step => step.to_string(),
+            }));
+            let (mut line, mut what) = (lines.own, error.inner().to_string());
+            let is_key = path.pop_if(|it| matches!(it, Segment::Unknown)).is_some();
+            if let Some(found) = unquoted(&what) {
+                let found = if is_key { "a key that is not a string" } else { found };
+                what = format!("found {found}, expected a string: write it in quotes");
+            } else if what.starts_with("unknown field") {
+                line = lines.key.unwrap_or(line);
+                path.pop_if(|it| what.starts_with(&format!("unknown field `{it}`")));
+            }
+            let field = String::from_iter(path.iter().map(|step| match step {
+                Segment::Seq { .. } => step.to_string(),
+                step => format!(".{step}"),
+            }));
+            let field = field.strip_prefix('.');
+            Fault { line, what: field.map_or(what.clone(), |field| format!("{field}: {what}")) }
         })
     }
 
     /// Returns the line of a field, as in `spec.detectors[0].name`. If the field is not set, returns the line of the
     /// innermost field around it.
     pub(super) fn line_of(&self, field: &str) -> usize {
-        let steps = field.split(['.', '[']).map(|step| step.trim_end_matches(']'));
-        let mut path: Vec<&str> = steps.collect();
-        loop {
-            let searched = Find { path: &path }.deserialize(self.parser());
-            if let Some(at) = searched.err().and_then(|error| error.location()) {
-                return at.line();
-            }
-            if path.pop().is_none() {
-                return 1;
-            }
-        }
+        let lines = self
+            .lines_at(field.split(['.', '[']).map(|step| step.trim_end_matches(']').to_owned()));
+        lines.key.unwrap_or(lines.own)
     }
 
-    fn parser(&self) -> serde_yaml::Deserializer<'_> {
-        let mut documents = serde_yaml::Deserializer::from_str(self.yaml);
-        documents.nth(self.number).expect("the document was parsed before")
+    fn lines_at(&self, mut path: impl Iterator<Item = String>) -> &Lines {
+        let mut lines = &self.lines;
+        while let Some(inner) = path.next().and_then(|step| lines.inner.get(&step)) {
+            lines = inner;
+        }
+        lines
     }
 }
 
-/// Returns the first scalar that is no string in the file, but was read as one, and what it is.
-fn find_unquoted(given: &Value, read: &Value, field: &str) -> Option<(String, &'static str)> {
-    let found = match (given, read) {
-        (Value::Mapping(given), Value::Mapping(read)) => {
-            return given.iter().find_map(|(key, given)| {
-                let Some(key) = key.as_str() else {
-                    return Some((field.to_owned(), "a key that is not a string"));
-                };
-                let inner =
-                    if field.is_empty() { key.to_owned() } else { format!("{field}.{key}") };
-                find_unquoted(given, read.get(key)?, &inner)
-            });
-        }
-        (Value::Sequence(given), Value::Sequence(read)) => {
-            let mut items = given.iter().zip(read).enumerate();
-            return items.find_map(|(at, (given, read))| {
-                find_unquoted(given, read, &format!("{field}[{at}]"))
-            });
-        }
-        (Value::Null, Value::String(_)) => "nothing",
-        (Value::Bool(_), Value::String(_)) => "a boolean",
-        (Value::Number(_), Value::String(_)) => "a number",
-        _ => return None,
-    };
-    Some((field.to_owned(), found))
-}
-
-/// Fails at the field with this path, because the parser reports only the positions of errors.
-struct Find<'a> {
-    path: &'a [&'a str],
-}
-
-impl<'de> DeserializeSeed<'de> for Find<'_> {
-    type Value = ();
-
-    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<(), D::Error> {
-        deserializer.deserialize_any(self)
+/// What an error has found, if it is a scalar in the place of a string.
+fn unquoted(error: &str) -> Option<&'static str> {
+    let found = error.strip_prefix("invalid type: ")?.strip_suffix(", expected a string")?;
+    match found.split(' ').next()? {
+        "unit" => Some("nothing"),
+        "boolean" => Some("a boolean"),
+        "integer" | "floating" => Some("a number"),
+        _ => None,
     }
 }
 
-/// Fails at each scalar, as `Visitor` does by default.
-impl<'de> Visitor<'de> for Find<'_> {
-    type Value = ();
+impl<'de> Deserialize<'de> for Document {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Document, D::Error> {
+        deserializer.deserialize_any(DocumentVisitor)
+    }
+}
+
+struct DocumentVisitor;
+
+fn scalar<E>(value: impl Into<Value>) -> Result<Document, E> {
+    Ok(Document { value: value.into(), lines: Lines::default() })
+}
+
+impl<'de> Visitor<'de> for DocumentVisitor {
+    type Value = Document;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a mapping or a sequence")
+        f.write_str("a mapping, a sequence, a text or a number of up to 64 bits")
     }
 
-    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<(), A::Error> {
-        let Some((key, rest)) = self.path.split_first() else { return Err(found()) };
-        while let Some(is_key) = map.next_key_seed(FindKey { key, is_last: rest.is_empty() })? {
-            if is_key {
-                map.next_value_seed(Find { path: rest })?;
-            } else {
-                map.next_value::<IgnoredAny>()?;
-            }
+    fn visit_unit<E>(self) -> Result<Document, E> {
+        scalar(Value::Null)
+    }
+
+    fn visit_bool<E>(self, value: bool) -> Result<Document, E> {
+        scalar(value)
+    }
+
+    fn visit_i64<E>(self, value: i64) -> Result<Document, E> {
+        scalar(value)
+    }
+
+    fn visit_u64<E>(self, value: u64) -> Result<Document, E> {
+        scalar(value)
+    }
+
+    fn visit_f64<E>(self, value: f64) -> Result<Document, E> {
+        scalar(value)
+    }
+
+    fn visit_str<E>(self, value: &str) -> Result<Document, E> {
+        scalar(value)
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<Document, A::Error> {
+        let (mut values, mut lines) = (Vec::new(), Lines::default());
+        while let Some(item) = items.next_element::<Spanned<Document>>()? {
+            let item = Document::placed(item);
+            lines.inner.insert(values.len().to_string(), item.lines);
+            values.push(item.value);
         }
-        Ok(())
+        Ok(Document { value: Value::Sequence(values), lines })
     }
 
-    fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<(), A::Error> {
-        let Some((index, rest)) = self.path.split_first() else { return Err(found()) };
-        let before: usize = index.parse().unwrap_or(usize::MAX);
-        for _ in 0..before {
-            if items.next_element::<IgnoredAny>()?.is_none() {
-                return Ok(());
-            }
+    fn visit_map<A: MapAccess<'de>>(self, mut fields: A) -> Result<Document, A::Error> {
+        let (mut values, mut lines) = (Mapping::new(), Lines::default());
+        while let Some((key, field)) = fields.next_entry::<Spanned<Document>, _>()? {
+            let (Document { value: key, lines: of_key }, mut field) =
+                (Document::placed(key), Document::placed(field));
+            field.lines.key = Some(of_key.own);
+            lines.inner.extend(key.as_str().map(|key| (key.to_owned(), field.lines)));
+            values.insert(key, field.value);
         }
-        items.next_element_seed(Find { path: rest })?;
-        while items.next_element::<IgnoredAny>()?.is_some() {}
-        Ok(())
+        Ok(Document { value: Value::Mapping(values), lines })
     }
-}
-
-/// True for `key`. Fails instead if this is the last step of the path.
-struct FindKey<'a> {
-    key: &'a str,
-    is_last: bool,
-}
-
-impl<'de> DeserializeSeed<'de> for FindKey<'_> {
-    type Value = bool;
-
-    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<bool, D::Error> {
-        deserializer.deserialize_str(self)
-    }
-}
-
-impl Visitor<'_> for FindKey<'_> {
-    type Value = bool;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a key")
-    }
-
-    fn visit_str<E: de::Error>(self, key: &str) -> Result<bool, E> {
-        let is_key = key == self.key;
-        if is_key && self.is_last { Err(found()) } else { Ok(is_key) }
-    }
-}
-
-fn found<E: de::Error>() -> E {
-    E::custom("found")
 }
