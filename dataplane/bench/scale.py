@@ -9,7 +9,7 @@ and ten times that size; without names, all parts run.
   consumers of one stream. Each consumer is a connection of one process that only looks for records in the bytes. Except
   for the single consumer, all cases have 1,000 deliveries a second, so their processor times are comparable.
 - shards: 1,000 and 10,000 shards in one process: the time to create them, to put a record into each of them, to list
-  them and to start with them; memory, and processor time while idle. 10,000 shards need 3 GB of disk, and 11,000 open
+  them and to start with them; memory, and processor time while idle. 10,000 shards need 3 GB of disk, and 40,000 open
   files: with a lower limit (`ulimit -Hn`), the part measures fewer shards.
 - records: 10 and 100 GB of records in 4 shards: start time, memory, and the time to read the oldest and the newest
   record of a shard, each for the first time after a start. This writes all the bytes, but needs only 10 GB of disk:
@@ -196,8 +196,8 @@ def receive(address: str, requests: list[tuple[dict[str, str], bytes]], records:
 
 def shards(scale: float) -> None:
     _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
-    # Each shard has one open file.
-    most = min(10_000, (files_max - 1_000) // 1_000 * 1_000)
+    # Leat allows one shard for every four open files.
+    most = min(10_000, files_max // 4)
     for count in (int(most / 10 * scale), int(most * scale)):
         shutil.rmtree(DATA, ignore_errors=True)
         with Leat() as leat:

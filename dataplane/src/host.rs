@@ -12,6 +12,10 @@ pub(crate) fn raise_open_files_limit() {
     }
 }
 
+pub(crate) fn open_files_max() -> usize {
+    getrlimit(Resource::Nofile).current.and_then(|it| it.try_into().ok()).unwrap_or(usize::MAX)
+}
+
 /// Completes with the first SIGTERM or SIGINT.
 pub(crate) fn stop_signal() -> anyhow::Result<impl Future<Output = ()>> {
     let mut terminate = signal(SignalKind::terminate())?;

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Once};
 use std::time::Duration;
 
-use admission::Client;
+use admission::{Client, OpenConnection};
 use auth::User;
 use aws_protocol::dispatch::CORS_HEADERS;
 use aws_protocol::{Encoding, RequestId};
@@ -20,7 +20,7 @@ use hyper_util::server::graceful::{GracefulShutdown, Watcher};
 use prometheus_client::registry::Registry;
 use telemetry::Readiness;
 use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::{Semaphore, oneshot};
+use tokio::sync::oneshot;
 
 use crate::accounts::Accounts;
 use crate::services;
@@ -36,6 +36,7 @@ pub(crate) use signaling::Channels;
 #[cfg(feature = "kubernetes")]
 pub(crate) use signaling::Gateways;
 use signaling::SignalingEndpoint;
+use socket::ClientSocket;
 use unread_body::IncomingBody;
 use video::VideoEndpoint;
 
@@ -50,12 +51,11 @@ mod memory;
 mod response;
 mod revocation;
 mod signaling;
+mod socket;
 mod sts;
 mod unread_body;
 mod video;
 
-/// The limit of open connections.
-const CONNECTIONS_MAX: usize = 10_000;
 /// The timeout for the headers of a request, including the idle time before it. The SDKs close idle connections earlier
 /// (Java after 60 seconds, Go after 90). If the server closed first, it could cut off a request that is already on its
 /// way.
@@ -168,26 +168,15 @@ impl Server {
         drain_max: Duration,
     ) {
         let graceful = GracefulShutdown::new();
-        let connections = Arc::new(Semaphore::new(CONNECTIONS_MAX));
         let mut stop = std::pin::pin!(async {
             stop.await;
             self.options.readiness.set(false);
             tokio::time::sleep(linger).await;
         });
         loop {
-            let slot = Arc::clone(&connections).acquire_owned();
-            let accepted = async { (slot.await, listener.accept().await) };
             tokio::select! {
-                (slot, accepted) = accepted => match accepted {
-                    Ok((socket, peer)) => {
-                        // Policies name clients of IPv4 by that address, also on a socket of IPv6.
-                        let peer = ClientInfo { ip: peer.ip().to_canonical(), is_secure: self.options.tls.is_some() };
-                        let connection = self.clone().connection(socket, peer, graceful.watcher());
-                        tokio::spawn(async move {
-                            connection.await;
-                            drop(slot);
-                        });
-                    }
+                accepted = listener.accept() => match accepted {
+                    Ok((socket, peer)) => self.admit(socket, peer.ip(), graceful.watcher()).await,
                     Err(error) => {
                         // The usual cause is the limit of open files. Connections that end free some.
                         tracing::warn!(%error, "accepting a connection failed, retrying in 100 ms");
@@ -211,17 +200,37 @@ impl Server {
         }
     }
 
-    async fn connection(self, socket: TcpStream, peer: ClientInfo, watcher: Watcher) {
+    async fn admit(&self, socket: TcpStream, ip: IpAddr, watcher: Watcher) {
+        // Policies name clients of IPv4 by that address, also on a socket of IPv6.
+        let peer = ClientInfo { ip: ip.to_canonical(), is_secure: self.options.tls.is_some() };
+        let Some(open) = self.options.memory.connections.admit(peer.ip).await else { return };
+        let admitted = Arc::clone(&open.connection);
+        let served = self.clone().connection(socket, peer, open, watcher);
+        tokio::spawn(async move {
+            tokio::select! {
+                () = served => {}
+                () = admitted.closing() => {}
+            }
+        });
+    }
+
+    async fn connection(
+        self,
+        socket: TcpStream,
+        peer: ClientInfo,
+        open: OpenConnection,
+        watcher: Watcher,
+    ) {
         // Responses are written in large pieces, so Nagle's algorithm would only delay them.
         let _ = socket.set_nodelay(true);
         let _ = rustix::net::sockopt::set_tcp_user_timeout(&socket, REPLY_STUCK_MILLIS_MAX);
         let _ = socket2::SockRef::from(&socket).set_tcp_notsent_lowat(UNSENT_BYTES_MAX);
         match &self.options.tls {
-            None => self.clone().http(socket, peer, watcher).await,
+            None => self.clone().http(socket, peer, open, watcher).await,
             Some(tls) => {
                 let handshake = tls.acceptor().accept(socket);
                 match tokio::time::timeout(HANDSHAKE_MAX, handshake).await {
-                    Ok(Ok(socket)) => self.clone().http(socket, peer, watcher).await,
+                    Ok(Ok(socket)) => self.clone().http(socket, peer, open, watcher).await,
                     Ok(Err(error)) => tracing::debug!(%error, "TLS handshake failed"),
                     Err(_) => tracing::debug!("TLS handshake timed out"),
                 }
@@ -233,6 +242,7 @@ impl Server {
         self,
         socket: impl tokio::io::AsyncRead + tokio::io::AsyncWrite + Unpin + Send + 'static,
         peer: ClientInfo,
+        open: OpenConnection,
         watcher: Watcher,
     ) {
         let mut builder = auto::Builder::new(TokioExecutor::new());
@@ -241,8 +251,9 @@ impl Server {
         let mut http2 = builder.http2();
         http2.timer(TokioTimer::new()).max_concurrent_streams(256);
         http2.keep_alive_interval(PING_PAUSE).keep_alive_timeout(PONG_MAX);
-        let admitted = admission::Connection::new(peer.ip);
-        let connection = Connection { peer, admitted: Arc::clone(&admitted) };
+        let connection = Connection { peer, admitted: Arc::clone(&open.connection) };
+        let socket =
+            ClientSocket::new(socket, open, Arc::clone(&self.options.memory.large_buffers));
         // hyper starts the timeout for headers once it knows the HTTP version. `still_silent` covers the time before.
         let silent = Arc::new(AtomicBool::new(true));
         let heard = Arc::clone(&silent);
@@ -262,7 +273,6 @@ impl Server {
             ended = watcher.watch(served) => if let Err(error) = ended {
                 tracing::debug!(error = %error, "connection ended early");
             },
-            () = admitted.closing() => {}
             () = still_silent(&silent) => tracing::debug!("connection closed: no request came"),
         }
     }

@@ -121,4 +121,4 @@ groups:
     for: 10m
     labels: {severity: warning}
     annotations:
-      summary: Requests are refused for lack of memory. The log of the pod names the caller that holds the most.
+      summary: Requests or connections are refused for lack of room. The log of the pod names the caller that holds the most.

@@ -151,8 +151,12 @@ pub(crate) async fn serve(
     orphans::keep(&args.data_dir, &catalogs, is_complete).with_context(|| {
         format!("look for records without a stream in {}", args.data_dir.display())
     })?;
-    let open_streams = |directory| LocalCatalog::open(&args.data_dir.join(directory)).map(Arc::new);
-    let (catalog, sources) = (open_streams(STREAMS)?, open_streams(DELIVERY_SOURCES)?);
+    let shard_limit = catalog::ShardLimit::new(host::open_files_max());
+    let open_streams = async |directory| {
+        let catalog = LocalCatalog::open(&args.data_dir.join(directory))?;
+        anyhow::Ok(Arc::new(catalog.within(&shard_limit).await))
+    };
+    let (catalog, sources) = (open_streams(STREAMS).await?, open_streams(DELIVERY_SOURCES).await?);
     let deliveries = Arc::clone(&catalogs.delivery_streams);
     let (engine, _) = start_engine(
         &EngineSettings {
@@ -170,7 +174,8 @@ pub(crate) async fn serve(
         &mut registry,
     )?;
     let shards = Shards::default();
-    let (video_media, table_streams) = (open_streams(VIDEO_MEDIA)?, open_streams(TABLE_STREAMS)?);
+    let (video_media, table_streams) =
+        (open_streams(VIDEO_MEDIA).await?, open_streams(TABLE_STREAMS).await?);
     let all_streams = [&*catalog, &sources, &video_media, &table_streams];
     let keys = Arc::new(master_keys(&args, &all_streams, &*catalogs.face_collections)?);
     let forked = [&*catalog, &sources, &table_streams];
@@ -380,7 +385,7 @@ pub(crate) async fn serve(
         delivery_errors,
     });
     let (mut applied, mut warnings) = (Vec::new(), Vec::new());
-    manifests::apply(
+    let refused = manifests::apply(
         &*catalog,
         &wanted.streams,
         &keys,
@@ -390,6 +395,7 @@ pub(crate) async fn serve(
     )
     .await?;
     warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
+    refused.iter().for_each(|why| tracing::error!("{why}"));
     // Deliveries can write to the streams, which now have the encryption of the manifests.
     let delivering = delivering.start();
     account.catalogs.apply(&wanted.others, &mut applied).await?;

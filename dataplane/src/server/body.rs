@@ -26,7 +26,7 @@ pub(super) const READ_BUFFER_BYTES_MAX: usize = 408 << 10;
 /// memory than the largest one that is joined.
 pub(super) const KEPT_IN_CHUNKS: RangeInclusive<usize> = READ_BUFFER_BYTES_MAX / 2..=12 << 20;
 /// Only a fast client sends chunks of this size.
-const FAST_CHUNK_BYTES: usize = 64 << 10;
+const FAST_CHUNK_BYTES: usize = super::socket::SMALL_READ_BYTES;
 
 /// How the chunks of a body are stored.
 #[derive(Clone, Copy, PartialEq, Eq)]

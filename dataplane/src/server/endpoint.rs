@@ -148,8 +148,8 @@ impl Endpoint {
             (service.account_of_request)(encoding, &body).unwrap_or_else(|| caller.account.clone())
         };
         let services = self.accounts.find(&owner)?;
-        let reserve = || self.memory.reserve_reading(client, service, operation);
         let page_memory = self.memory.for_pages(client);
+        let reserve = || page_memory.reserve_reading(service, operation);
         let request = aws_service::Request {
             operation,
             encoding,

@@ -1,17 +1,24 @@
-//! The memory of requests and responses, in three budgets that [`admission`] shares among clients.
+//! The memory of requests and responses, in budgets that [`admission`] shares among clients, and that of connections.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
-use admission::{Budget, Claim, Client, Metrics, Overloaded};
+use admission::{Budget, Claim, Client, ConnectionLimit, Metrics, Overloaded};
 use aws_protocol::{ApiError, Declaration, ErrorCode};
 use aws_service::PageMemory;
 use bytes::Bytes;
 use prometheus_client::registry::Registry;
+use tokio::sync::Semaphore;
 
 use super::response::ReplyBody;
 
 /// With pages of this size, a consumer reads as fast as with larger ones.
 const AMPLE_PAGE_BYTES: usize = 4 << 20;
+
+/// The limit of open connections. They also get at most a third of the open files, because shards need the others.
+const CONNECTIONS_MAX: usize = 10_000;
+/// One connection for each such part of the budget gets a large read buffer.
+const BYTES_PER_LARGE_BUFFER: usize = 4 << 20;
 
 /// Cheap to clone.
 #[derive(Clone)]
@@ -23,16 +30,24 @@ pub(crate) struct RequestMemory {
     /// For the [`large_replies`](Declaration::large_replies) that are being read. Reads and writes wait for different things,
     /// so neither can take the memory of the other.
     reading: Budget,
+    /// For those that are in the tail of a shard, while others queue. They take turns too, but have their memory already.
+    reading_tail: Budget,
+    pub(super) connections: ConnectionLimit,
+    pub(super) large_buffers: Arc<Semaphore>,
 }
 
 impl RequestMemory {
     pub(crate) fn new(bytes_max: usize, registry: &mut Registry) -> RequestMemory {
         let metrics = Metrics::register(registry);
         let budget = |name, sixteenths| Budget::new(name, bytes_max / 16 * sixteenths, &metrics);
+        let connections = CONNECTIONS_MAX.min(crate::host::open_files_max() / 3);
         RequestMemory {
             transfers: budget("transfers", 7),
             processing: budget("processing", 5),
             reading: budget("reading", 4),
+            reading_tail: budget("reading_tail", 4),
+            connections: ConnectionLimit::new(connections, &metrics),
+            large_buffers: Arc::new(Semaphore::new(bytes_max / BYTES_PER_LARGE_BUFFER)),
         }
     }
 
@@ -53,20 +68,8 @@ impl RequestMemory {
         self.processing.reserve(client, bytes).await.map_err(overloaded)
     }
 
-    /// Waits for the memory in which an operation reads what it returns, if it needs any.
-    pub(super) async fn reserve_reading(
-        &self,
-        client: &Arc<Client>,
-        service: &Declaration,
-        operation: &str,
-    ) -> Result<Option<Claim>, ApiError> {
-        let mut large = service.large_replies.iter();
-        let Some((_, bytes)) = large.find(|(name, _)| *name == operation) else { return Ok(None) };
-        self.reading.reserve(client, *bytes).await.map(Some).map_err(overloaded)
-    }
-
-    pub(super) fn for_pages<'a>(&'a self, client: &'a Client) -> impl PageMemory + 'a {
-        Pages { transfers: &self.transfers, client }
+    pub(super) fn for_pages<'a>(&'a self, client: &'a Arc<Client>) -> Pages<'a> {
+        Pages { memory: self, client, is_in_tail: AtomicBool::new(false) }
     }
 
     /// Counts a response until its client has taken it.
@@ -89,18 +92,45 @@ impl RequestMemory {
     }
 }
 
-struct Pages<'a> {
-    transfers: &'a Budget,
-    client: &'a Client,
+/// The memory for the response to one call.
+pub(super) struct Pages<'a> {
+    memory: &'a RequestMemory,
+    client: &'a Arc<Client>,
+    is_in_tail: AtomicBool,
+}
+
+impl Pages<'_> {
+    /// Waits for the memory in which an operation reads what it returns, if it needs any.
+    pub(super) async fn reserve_reading(
+        &self,
+        service: &Declaration,
+        operation: &str,
+    ) -> Result<Option<Claim>, ApiError> {
+        let mut large = service.large_replies.iter();
+        let Some((_, bytes)) = large.find(|(name, _)| *name == operation) else { return Ok(None) };
+        let budget = match self.is_in_tail.load(Ordering::Relaxed) {
+            true => &self.memory.reading_tail,
+            false => &self.memory.reading,
+        };
+        budget.reserve(self.client, *bytes).await.map(Some).map_err(overloaded)
+    }
 }
 
 impl PageMemory for Pages<'_> {
     fn bytes_max(&self) -> usize {
-        self.transfers.offer(self.client)
+        self.memory.transfers.offer(self.client)
     }
 
     fn page_is_full(&self) {
-        self.transfers.improve_offer(AMPLE_PAGE_BYTES);
+        self.memory.transfers.improve_offer(AMPLE_PAGE_BYTES);
+    }
+
+    fn has_queue(&self) -> bool {
+        self.memory.reading.has_queue()
+    }
+
+    fn reads_from_memory(&self) {
+        self.is_in_tail.store(true, Ordering::Relaxed);
     }
 }
 

@@ -88,7 +88,8 @@ impl SignalingEndpoint {
                 return error(&refusal, DECLARATION.status(refusal.code), Encoding::RestJson);
             }
         };
-        let mut stopping = self.stopping.subscribe();
+        let (mut stopping, admitted) =
+            (self.stopping.subscribe(), Arc::clone(&connection.admitted));
         tokio::spawn(async move {
             let Ok(socket) = upgrade.await else { return };
             let socket = TokioIo::new(socket);
@@ -98,13 +99,18 @@ impl SignalingEndpoint {
                     () = revoked => Closing::Revoked,
                 }
             };
-            let ended = match connected {
-                Connected::Here(client) => serve(socket, client, stopped).await,
-                #[cfg(feature = "kubernetes")]
-                Connected::Elsewhere(gateway) => socket::relay(socket, gateway, stopped).await,
+            let served = async {
+                match connected {
+                    Connected::Here(client) => serve(socket, client, stopped).await,
+                    #[cfg(feature = "kubernetes")]
+                    Connected::Elsewhere(gateway) => socket::relay(socket, gateway, stopped).await,
+                }
             };
-            if let Err(error) = ended {
-                tracing::debug!(%error, "the connection of a signaling client ended early");
+            tokio::select! {
+                ended = served => if let Err(error) = ended {
+                    tracing::debug!(%error, "the connection of a signaling client ended early");
+                },
+                () = admitted.closing() => {}
             }
         });
         let mut response = plain(StatusCode::SWITCHING_PROTOCOLS, "");

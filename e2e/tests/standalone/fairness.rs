@@ -1,5 +1,7 @@
 //! No client can stop the others. The crate `admission` has the tests of the rules.
 
+mod open_files;
+
 use std::time::{Duration, Instant};
 
 use base64_simd::STANDARD;
@@ -66,6 +68,7 @@ impl Call {
     fn headers(&self) -> [(&'static str, String); 5] {
         let (service, target, version) = match self.operation {
             "CreateTable" | "DescribeTable" | "PutItem" => ("dynamodb", "DynamoDB_20120810", "1.0"),
+            "PutRecordBatch" => ("firehose", "Firehose_20150804", "1.1"),
             _ => ("kinesis", "Kinesis_20131202", "1.1"),
         };
         let scope = format!("{}/20260101/us-east-1/{service}/aws4_request", self.user);
@@ -104,15 +107,24 @@ impl Call {
         self.begin_with(&format!("content-length: {}", self.body.len())).await
     }
 
-    /// Makes the call once, without the retries of an SDK.
-    async fn send(&self) -> Value {
-        let (mut sender, connection) =
+    async fn open(&self) -> http1::SendRequest<Full<Bytes>> {
+        let (sender, connection) =
             http1::handshake(TokioIo::new(self.connect().await)).await.unwrap();
         tokio::spawn(connection);
+        sender
+    }
+
+    async fn send_on(&self, sender: &mut http1::SendRequest<Full<Bytes>>) -> (StatusCode, Value) {
+        sender.ready().await.unwrap();
         let (head, body) = sender.send_request(self.request("/")).await.unwrap().into_parts();
-        let body = body.collect().await.unwrap().to_bytes();
-        assert_eq!(head.status, StatusCode::OK, "{}: {body:?}", self.operation);
-        serde_json::from_slice(&body).unwrap()
+        (head.status, serde_json::from_slice(&body.collect().await.unwrap().to_bytes()).unwrap())
+    }
+
+    /// Makes the call once, without the retries of an SDK.
+    async fn send(&self) -> Value {
+        let (status, body) = self.send_on(&mut self.open().await).await;
+        assert_eq!(status, StatusCode::OK, "{}: {body}", self.operation);
+        body
     }
 
     /// Completes with a connection that is left open, or when the server has closed it.
@@ -244,6 +256,25 @@ async fn ordinary_clients_get_every_answer_beside_clients_that_stall_or_trickle(
         }
         sleep(TICK).await;
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_consumer_that_keeps_up_does_not_wait_for_those_that_read_the_disk() {
+    const CROWD: usize = 40;
+    let directory = tempfile::tempdir().unwrap();
+    let leat = start(&directory);
+    put(&leat, "bulk", 500, 20_000).send().await;
+    put(&leat, "orders", 100, 1_000).send().await;
+    let (mut old, recent) = (oldest(&leat, "bulk").await, oldest(&leat, "orders").await);
+    old["Limit"] = json!(1);
+    let (old, mut crowd) = (Call::new(&leat, "GetRecords", &old), JoinSet::new());
+    for call in vec![old; CROWD] {
+        crowd.spawn(async move { call.send_on(&mut call.open().await).await });
+    }
+    crowd.join_next().await;
+    Call::new(&leat, "GetRecords", &recent).send().await;
+    let passed = std::iter::from_fn(|| crowd.try_join_next()).count();
+    assert!(passed < CROWD - 5, "{passed} reads of the disk came first");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -150,6 +150,13 @@ impl<S: Storage> Reader<S> {
         self.shared.state.borrow().size_bytes()
     }
 
+    /// True if the records from this offset on are in memory, or if there are none.
+    #[must_use]
+    pub fn is_in_tail(&self, from: Offset) -> bool {
+        let state = self.shared.state.borrow();
+        state.written().offset <= from || state.tail.starting_at(from).is_some()
+    }
+
     /// The memory that [`read`](Self::read) would need in addition to the tail.
     #[must_use]
     pub fn read_cost_bytes(&self, request: &ReadRequest) -> usize {

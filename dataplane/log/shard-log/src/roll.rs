@@ -21,7 +21,14 @@ impl<S: Storage> Writer<S> {
         self.write_back().await?;
         let previous = self.state().active().as_previous();
         let end = self.state().written();
-        self.start_segment(Some(previous), end, self.next_segment(), bytes).await?;
+        match self.start_segment(Some(previous), end, self.next_segment(), bytes).await {
+            // Callers would report a full disk. To open the log again also closes most of its files.
+            Err(LogAppendError::NextSegment(error)) if storage::lacks_open_files(&error) => {
+                self.fenced = Some(START_SEGMENT);
+                return Err(fenced(START_SEGMENT)(error));
+            }
+            started => started?,
+        }
         self.update_receipt_files();
         self.update_witness().await;
         Ok(())

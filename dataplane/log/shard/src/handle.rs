@@ -219,6 +219,7 @@ pub(crate) enum Read {
     OffsetAt { timestamp: UnixMillis, reply: oneshot::Sender<Result<Offset, ReadError>> },
     Sizes { reply: oneshot::Sender<Result<LogSizes, ReadError>> },
     Prefetch { from: Offset, reply: oneshot::Sender<Result<(), ReadError>> },
+    IsInTail { from: Offset, reply: oneshot::Sender<Result<bool, ReadError>> },
     TierStatus { reply: oneshot::Sender<Result<TierStatus, ReadError>> },
     Start { reply: oneshot::Sender<Result<Offset, ReadError>> },
     Flush { reply: oneshot::Sender<Result<(), ReadError>> },
@@ -583,7 +584,7 @@ impl ShardHandle {
         answer.await.unwrap_or(Err(stopped))
     }
 
-    async fn ask_read<T>(
+    pub(crate) async fn ask_read<T>(
         &self,
         message: impl FnOnce(oneshot::Sender<Result<T, ReadError>>) -> Read,
     ) -> Result<T, ReadError> {

@@ -14,11 +14,18 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
 use crate::cold_reads::ReadSlot;
 use crate::error::{ReadError, Unavailable};
-use crate::handle::{Read, ReadReply, ReadRequest};
+use crate::handle::{Read, ReadReply, ReadRequest, ShardHandle};
 use crate::shared::{ReservedBatches, SharedShard, reserve};
 
 /// The maximum number of concurrent reads of one shard. Further reads wait in the mailbox.
 const READS_IN_FLIGHT_MAX: usize = 64;
+
+impl ShardHandle {
+    /// True if a read at `from` waits neither for a disk nor for another process.
+    pub async fn is_in_tail(&self, from: Offset) -> bool {
+        self.ask_read(|reply| Read::IsInTail { from, reply }).await.unwrap_or(false)
+    }
+}
 
 /// Serves reads until the last handle is dropped.
 pub(crate) async fn run<S: Storage>(
@@ -56,6 +63,9 @@ async fn serve<S: Storage>(
         }
         Read::Prefetch { from, reply } => {
             let _ = reply.send(state.prefetch(from, slot).await);
+        }
+        Read::IsInTail { from, reply } => {
+            let _ = reply.send(state.reader().map(|reader| reader.is_in_tail(from)));
         }
         Read::TierStatus { reply } => {
             let _ = reply.send(state.reader().map(|_| state.tier_status()));

@@ -24,6 +24,13 @@ pub mod uring;
 
 pub use buffer::AlignedBuffer;
 
+/// True if the process or the system has reached its limit of open files.
+#[must_use]
+pub fn lacks_open_files(error: &io::Error) -> bool {
+    use rustix::io::Errno;
+    matches!(Errno::from_io_error(error), Some(Errno::MFILE | Errno::NFILE))
+}
+
 /// Positions, lengths and addresses of all transfers are multiples of this. Disks with larger blocks are written
 /// through the page cache.
 pub const BLOCK_BYTES: usize = 4096;

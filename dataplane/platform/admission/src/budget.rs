@@ -97,6 +97,12 @@ impl Budget {
         claim
     }
 
+    /// True if a claim waits.
+    #[must_use]
+    pub fn has_queue(&self) -> bool {
+        self.lock().ledger.awaited_lanes().contains(&true)
+    }
+
     /// The size for a response that can have any size. Responses of this size leave room for all other claims.
     #[must_use]
     pub fn offer(&self, client: &Client) -> usize {

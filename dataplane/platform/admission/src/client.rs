@@ -5,16 +5,21 @@ use std::hash::{BuildHasher, RandomState};
 use std::net::IpAddr;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, LazyLock};
+use std::time::Duration;
 
 use tokio::sync::Notify;
+use tokio::time::Instant;
 
 /// The memory that a connection has of its own, outside of all budgets.
 pub(crate) const OWN_BYTES: usize = 64 << 10;
 
 /// A connection of a client.
 pub struct Connection {
-    id: u64,
-    address: IpAddr,
+    pub(crate) id: u64,
+    pub(crate) address: IpAddr,
+    opened: Instant,
+    /// When it last sent or took bytes, in milliseconds after `opened`.
+    active_millis: AtomicU64,
     own_bytes_used: AtomicUsize,
     /// The number of its claims that went beyond a budget. While there are any, it gets no more memory.
     pub(crate) overdrafts: AtomicUsize,
@@ -26,8 +31,26 @@ impl Connection {
     pub fn new(address: IpAddr) -> Arc<Connection> {
         static NEXT_ID: AtomicU64 = AtomicU64::new(0);
         let id = NEXT_ID.fetch_add(1, Ordering::Relaxed);
-        let (own_bytes_used, overdrafts, closing) = Default::default();
-        Arc::new(Connection { id, address, own_bytes_used, overdrafts, closing })
+        let (active_millis, own_bytes_used, overdrafts, closing) = Default::default();
+        let opened = Instant::now();
+        Arc::new(Connection {
+            id,
+            address,
+            opened,
+            active_millis,
+            own_bytes_used,
+            overdrafts,
+            closing,
+        })
+    }
+
+    /// Records that the client has sent or taken bytes.
+    pub fn mark_active(&self) {
+        self.active_millis.store(self.opened.elapsed().as_millis() as u64, Ordering::Relaxed);
+    }
+
+    pub(crate) fn last_active(&self) -> Instant {
+        self.opened + Duration::from_millis(self.active_millis.load(Ordering::Relaxed))
     }
 
     /// Tells the server to close the connection.

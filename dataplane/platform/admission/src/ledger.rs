@@ -260,7 +260,7 @@ impl Ledger {
         entry.parties.map(|party| self.held_by(party) - entry.held)
     }
 
-    fn awaited_lanes(&self) -> [bool; LANES.len()] {
+    pub(crate) fn awaited_lanes(&self) -> [bool; LANES.len()] {
         self.lanes.each_ref().map(|lane| !lane.waiting.is_empty())
     }
 

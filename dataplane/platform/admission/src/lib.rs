@@ -8,9 +8,12 @@
 //! - **A client is disconnected only for others.** That happens if it has stalled, or if it is slow and holds more than its
 //!   share.
 //! - **Nobody waits long.** After [`WAIT_MAX`], the claim fails, and the client can try again.
+//!
+//! A [`ConnectionLimit`] shares the number of connections in the same spirit.
 
 mod budget;
 mod client;
+mod connections;
 mod ledger;
 mod report;
 #[cfg(test)]
@@ -18,4 +21,5 @@ mod tests;
 
 pub use budget::{Budget, Claim, Overloaded, WAIT_MAX};
 pub use client::{Client, Connection};
+pub use connections::{ConnectionLimit, OpenConnection};
 pub use report::Metrics;

@@ -1,5 +1,6 @@
 //! The metrics and log lines of overload.
 
+use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -35,12 +36,12 @@ impl Metrics {
         );
         registry.register(
             "leat_admission_refused_requests",
-            "Requests that were refused for lack of memory",
+            "Requests and connections that were refused for lack of room",
             metrics.refused.clone(),
         );
         registry.register(
             "leat_admission_disconnected_clients",
-            "Connections that were closed because others needed their memory",
+            "Connections that were closed because others needed their memory or their place",
             metrics.disconnected.clone(),
         );
         metrics
@@ -108,6 +109,22 @@ impl Report {
                 budget = self.budget,
                 "refused a request of {client} for lack of memory; {largest} holds the most, {} KiB",
                 bytes >> 10
+            );
+        }
+    }
+
+    pub(crate) fn refused_connection(&mut self, address: IpAddr, count: usize) {
+        if self.refusals.add() {
+            tracing::warn!(
+                "refused a connection from {address}, which has {count}, because all that the server allows are in use"
+            );
+        }
+    }
+
+    pub(crate) fn closed_connection(&mut self, address: IpAddr, count: usize) {
+        if self.disconnects.add() {
+            tracing::warn!(
+                "closed the quietest of {count} connections from {address}, because the server allows no more"
             );
         }
     }

@@ -10,7 +10,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use crate::client::OWN_BYTES;
 use crate::ledger::PATIENCE;
-use crate::{Budget, Claim, Client, Connection, Metrics, Overloaded, WAIT_MAX};
+use crate::{Budget, Claim, Client, Connection, ConnectionLimit, Metrics, Overloaded, WAIT_MAX};
 
 const KIB: usize = 1 << 10;
 const MIB: usize = 1 << 20;
@@ -263,4 +263,36 @@ async fn uploads_that_have_begun_never_wait_for_each_other() {
         uploads.join_all().await;
         assert_eq!(metrics.used_bytes("test"), 0);
     }
+}
+
+/// Opens a connection that ends when it is told to.
+async fn connect(limit: &ConnectionLimit, host: u8) -> Option<(Arc<Connection>, JoinHandle<()>)> {
+    let open = limit.admit(Ipv4Addr::new(127, 0, 0, host).into()).await?;
+    let connection = Arc::clone(&open.connection);
+    let serve = async move {
+        open.connection.closing().await;
+        drop(open);
+    };
+    Some((connection, tokio::spawn(serve)))
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_new_connection_replaces_an_idle_one_or_one_of_the_address_with_the_most() {
+    let (limit, mut crowd) = (ConnectionLimit::new(4, &Metrics::default()), Vec::new());
+    for _ in 0..4 {
+        crowd.push(connect(&limit, 1).await.unwrap());
+        sleep(SECOND / 10).await;
+    }
+    let ended = || Vec::from_iter(crowd.iter().map(|(_, served)| served.is_finished()));
+    assert!(connect(&limit, 1).await.is_none());
+
+    crowd[0].0.mark_active();
+    let others = [connect(&limit, 2).await.unwrap(), connect(&limit, 2).await.unwrap()];
+    assert!(connect(&limit, 2).await.is_none());
+    assert_eq!(ended(), [false, true, true, false]);
+
+    sleep(SECOND).await;
+    others.iter().chain([&crowd[3]]).for_each(|(connection, _)| connection.mark_active());
+    assert!(connect(&limit, 2).await.is_some());
+    assert_eq!(ended(), [true, true, true, false]);
 }

@@ -112,6 +112,9 @@ impl ResourceKind {
                 ErrorCode::LimitExceededException,
                 "The account settings are being changed by another request; try again.",
             ),
+            ChangeError::TooManyShards(why) => {
+                ApiError::new(ErrorCode::LimitExceededException, format!("Too many shards: {why}."))
+            }
             ChangeError::Io(_) => internal(error),
         }
     }

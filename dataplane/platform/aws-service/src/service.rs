@@ -36,6 +36,12 @@ pub trait PageMemory: Sync {
 
     /// Reports that the caller wanted more than the response has.
     fn page_is_full(&self);
+
+    /// True if other calls wait for their turn to read.
+    fn has_queue(&self) -> bool;
+
+    /// Reports that the call needs no disk, so it need not wait for those that do. This counts only in a prefetch.
+    fn reads_from_memory(&self);
 }
 
 /// An AWS service with the resources of one account.

@@ -14,7 +14,7 @@ use std::sync::Arc;
 use model::StreamName;
 use tokio::sync::watch;
 
-pub use local::{LocalCatalog, OpenError, Store, Stored};
+pub use local::{LocalCatalog, OpenError, ShardLimit, Store, Stored};
 pub use stream::{
     Account, Commitment, Consumer, DataKey, Distribution, Mode, Phase, RecordLimits, Settings,
     ShardMetric, Stream,
@@ -76,6 +76,9 @@ pub enum ChangeError {
     /// The store refuses the change, for the reason in the text.
     #[error("{0}")]
     Refused(String),
+    /// The process could not open the new shards. The text has the limit.
+    #[error("{0}")]
+    TooManyShards(String),
     /// A write to disk failed. It is unknown whether the change exists after a restart.
     #[error("store the catalog")]
     Io(#[source] std::io::Error),

@@ -10,16 +10,19 @@ use tokio::sync::watch;
 use crate::stream::{Account, Stream};
 use crate::{Catalog, Change, ChangeError, Entries};
 
+pub use shard_limit::ShardLimit;
 pub use store::{Store, Stored};
 
 mod file;
+mod shard_limit;
 mod store;
 
 /// The file of the account's settings. Streams are in `NAME.json`, so no stream has this file name.
 const ACCOUNT_FILE: &str = "account";
 
 pub struct LocalCatalog {
-    streams: Store<Stream>,
+    streams: Arc<Store<Stream>>,
+    limit: Option<Arc<ShardLimit>>,
     account: RwLock<Account>,
 }
 
@@ -47,7 +50,19 @@ impl LocalCatalog {
             }
             Ok(is_account)
         })?;
-        Ok(LocalCatalog { streams, account: RwLock::new(account) })
+        Ok(LocalCatalog { streams: Arc::new(streams), limit: None, account: RwLock::new(account) })
+    }
+
+    /// From now on, the shards of this catalog count against the limit, and new ones must fit into it.
+    pub async fn within(mut self, limit: &Arc<ShardLimit>) -> LocalCatalog {
+        limit.include(&self.streams).await;
+        self.limit = Some(Arc::clone(limit));
+        self
+    }
+
+    async fn admit(&self, stream: &Stream) -> Result<impl Send + use<'_>, ChangeError> {
+        let Some(limit) = &self.limit else { return Ok(None) };
+        limit.admit(self.get(&stream.name).as_deref(), stream).await
     }
 }
 
@@ -65,11 +80,19 @@ impl Entries<Stream> for LocalCatalog {
     }
 
     fn create(&self, stream: Stream) -> Change<'_, Arc<Stream>> {
-        self.streams.create(stream)
+        Box::pin(async move {
+            // A client that asks for an existing stream must learn that it exists.
+            let is_new = self.get(&stream.name).is_none();
+            let _admitted = if is_new { Some(self.admit(&stream).await?) } else { None };
+            self.streams.create(stream).await
+        })
     }
 
     fn replace(&self, stream: Stream) -> Change<'_, Arc<Stream>> {
-        self.streams.replace(stream)
+        Box::pin(async move {
+            let _admitted = self.admit(&stream).await?;
+            self.streams.replace(stream).await
+        })
     }
 
     fn remove(&self, name: StreamName, version: u64) -> Change<'_, ()> {

@@ -61,7 +61,7 @@ impl Applier {
         let mut changes = block_in_place(|| self.config.apply(&wanted.config))?;
         let mut warnings = [&*wanted.warnings, &wanted.notes].concat();
         let applied = async {
-            manifests::apply(
+            let refused = manifests::apply(
                 &*self.streams,
                 &wanted.streams,
                 &self.keys,
@@ -70,7 +70,9 @@ impl Applier {
                 &mut warnings,
             )
             .await?;
-            self.catalogs.apply(&wanted.others, &mut changes).await
+            self.catalogs.apply(&wanted.others, &mut changes).await?;
+            anyhow::ensure!(refused.is_empty(), refused.join("\n"));
+            Ok(())
         };
         let applied = applied.await;
         changes.iter().for_each(|change| tracing::info!("{change}"));

@@ -115,15 +115,24 @@ pub(super) async fn reconcile(
     if current.uid != uid || (current.phase != Phase::Active && !awaits_restore) {
         return Ok(current.uid == uid && current.phase == Phase::Updating);
     }
-    let mut wanted = Stream { desired, ..(*current).clone() };
-    configure(&mut wanted, spec, table, keys)?;
-    let is_new_for_shards = wanted.desired != current.desired
-        || wanted.settings.encryption != current.settings.encryption;
-    if is_new_for_shards && !awaits_restore {
-        wanted.phase = Phase::Updating;
-    }
-    if wanted != *current {
-        catalog.replace(wanted).await?;
+    for desired in [desired, current.desired.clone()] {
+        let mut wanted = Stream { desired, ..(*current).clone() };
+        configure(&mut wanted, spec, table.clone(), keys)?;
+        let is_new_for_shards = wanted.desired != current.desired
+            || wanted.settings.encryption != current.settings.encryption;
+        if is_new_for_shards && !awaits_restore {
+            wanted.phase = Phase::Updating;
+        }
+        if wanted == *current {
+            break;
+        }
+        match catalog.replace(wanted).await {
+            // The owner must go on working, and its other settings must apply.
+            Err(ChangeError::TooManyShards(why)) => {
+                tracing::error!("{name} keeps its shards: {why}")
+            }
+            replaced => return Ok(replaced.map(|_| !awaits_restore)?),
+        }
     }
     Ok(!awaits_restore)
 }

@@ -215,7 +215,7 @@ pub(super) fn check_master_keys(streams: &[ValidStream], keys: &MasterKeys) -> a
 }
 
 /// Creates missing streams and updates changed ones. Adds a line for people about each, and a warning if some do
-/// not become ACTIVE.
+/// not become ACTIVE. Returns an error message for each stream whose new shards did not fit, which stops no other change.
 pub(super) async fn apply(
     catalog: &dyn Catalog,
     streams: &[ValidStream],
@@ -223,16 +223,23 @@ pub(super) async fn apply(
     restore_errors: &RestoreErrors,
     lines: &mut Vec<String>,
     warnings: &mut Vec<String>,
-) -> anyhow::Result<()> {
+) -> anyhow::Result<Vec<String>> {
     refuse_all(streams.iter().filter_map(|wanted| {
         let what = restore_error(&*catalog.get(&wanted.name)?, wanted.restore_from.as_deref()?)?;
         Some(format!("stream/{}: spec.restoreFrom: {what}", wanted.name))
     }))?;
+    let mut refused = Vec::new();
     for wanted in streams {
-        let before = catalog.get(&wanted.name);
+        let (before, mut keeps_shards) = (catalog.get(&wanted.name), false);
         let done = loop {
-            match apply_one(catalog, wanted, keys).await {
+            match apply_one(catalog, wanted, keeps_shards, keys).await {
                 Err(ApplyError::Change(ChangeError::Conflict(_))) => {}
+                Err(ApplyError::Change(ChangeError::TooManyShards(why))) => {
+                    refused.push(format!("stream/{} did not get its shards: {why}", wanted.name));
+                    if before.is_none() || std::mem::replace(&mut keeps_shards, true) {
+                        break "not applied";
+                    }
+                }
                 done => break done?,
             }
         };
@@ -261,7 +268,7 @@ pub(super) async fn apply(
             }),
         );
     }
-    Ok(())
+    Ok(refused)
 }
 
 fn restore_error(current: &Stream, wanted: &str) -> Option<String> {
@@ -307,6 +314,7 @@ enum ApplyError {
 async fn apply_one(
     catalog: &dyn Catalog,
     wanted: &ValidStream,
+    keeps_shards: bool,
     keys: &MasterKeys,
 ) -> Result<&'static str, ApplyError> {
     let Some(current) = catalog.get(&wanted.name) else {
@@ -317,6 +325,9 @@ async fn apply_one(
     };
     let mut changed = (*current).clone();
     configure(&mut changed, wanted, keys)?;
+    if keeps_shards {
+        changed.desired = current.desired.clone();
+    }
     if changed == *current {
         return Ok("unchanged");
     }

@@ -357,6 +357,7 @@ impl Proxy {
                     other => Err(convert::read_error(other)),
                 });
             }
+            Read::IsInTail { reply, .. } => drop(reply.send(Ok(false))),
             Read::Prefetch { from, reply } => {
                 let _ =
                     reply.send(match self.call(Call::Prefetch { shard: self.shard, from }).await {

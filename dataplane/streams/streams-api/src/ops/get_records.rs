@@ -73,10 +73,17 @@ pub(crate) fn check<'a>(call: &Call<'a>) -> Result<(StreamTarget, GetRecords<'a>
 pub(crate) async fn prefetch(
     service: &StreamsService,
     stream: &Arc<Stream>,
-    GetRecords { iterator, .. }: &GetRecords<'_>,
+    GetRecords { iterator, memory, .. }: &GetRecords<'_>,
 ) -> Result<(), ApiError> {
     let (stream, shard) = find_shard(service, Arc::clone(stream), iterator)?;
-    match service.handle(&stream, &shard)?.prefetch(iterator.offset).await {
+    let handle = service.handle(&stream, &shard)?;
+    if let Some(memory) = memory.filter(|it| it.has_queue())
+        && handle.is_in_tail(iterator.offset).await
+    {
+        memory.reads_from_memory();
+        return Ok(());
+    }
+    match handle.prefetch(iterator.offset).await {
         Err(ReadError::Unavailable(why)) => Err(errors::unavailable(shard.id, &why)),
         _ => Ok(()),
     }
