@@ -302,6 +302,8 @@ mod tests {
             "line 8: v1 Pod is not supported by this version; supported: leat.dev/v1alpha1 Stream",
         );
         check("a: [", "line ");
+        let repeated = parse_manifests("a: 1\na: 2").unwrap_err()[0].to_string();
+        assert_eq!(repeated, "line 2: duplicate mapping key `a` is not allowed here");
         check("kind: Stream", "line 1: stream: missing field `apiVersion`");
         check(
             "hello",

@@ -437,7 +437,7 @@ fn no_sequence_of_actions_loses_a_record_in_silence() {
 }
 
 #[test]
-#[ignore = "half an hour: run it with e2e/test.sh --long"]
+#[ignore = "up to an hour: run it with e2e/test.sh --long"]
 fn none_of_2000_sequences_loses_a_record_in_silence() {
     run_sequences(2_000, None);
 }

@@ -10,7 +10,7 @@ use serde::de::{DeserializeOwned, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 use serde_path_to_error::Segment;
 use serde_saphyr::budget::BudgetBreach;
-use serde_saphyr::{Location, NonFiniteFloatPolicy, Spanned};
+use serde_saphyr::{Location, NonFiniteFloatPolicy, Spanned, UserMessageFormatter};
 use serde_yaml::{Mapping, Value};
 
 /// The limits of a file after its aliases have been replaced. Its own size says nothing about them.
@@ -103,7 +103,7 @@ impl Fault {
             ),
             None => {
                 let position = format!(" at line {}, column {}", at.line(), at.column());
-                error.to_string().replacen(&position, "", 1)
+                error.render_with_formatter(&UserMessageFormatter).replacen(&position, "", 1)
             }
         };
         Fault { line: (at.line() as usize).max(1), what }
