@@ -45,7 +45,7 @@ class RustTests:
     setups: Sequence[Setup] = ()
     requirements: Sequence[Requirement] = ()
     threads: int = 3
-    # Cargo's profile of the programs under test, which a setup must build. By default, the caller's LEAT_PROFILE or debug.
+    # Cargo's profile of the programs under test, which a setup must build. It replaces the caller's LEAT_PROFILE.
     programs: str | None = None
 
 
