@@ -1,10 +1,10 @@
-//! The memory budgets of a process, which follow the limit of its container.
+//! The memory budgets of a process, which follow the limit of its container or service.
+
+use std::fs::read_to_string;
+use std::path::{Path, PathBuf};
 
 /// The limit for which the budgets are stated. They are the same without a limit.
 const STANDARD_MIB: usize = 1024;
-/// The files with the limit, in the two versions of cgroups.
-const LIMIT_FILES: [&str; 2] =
-    ["/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes"];
 
 /// Budgets in MiB.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,8 +33,8 @@ pub(crate) struct Budgets {
     pub(crate) delivery: usize,
     /// For the items of the lease tables in use.
     pub(crate) lease_tables: usize,
-    /// For fragments that are converted for players, and as much for video that waits for clients.
-    playback: usize,
+    /// For video that is received, converted or sent.
+    pub(crate) video: usize,
 }
 
 impl Budgets {
@@ -46,11 +46,23 @@ impl Budgets {
 
     /// The default budgets of `leat standalone`, which has flags for larger ones.
     pub(crate) fn of_standalone() -> Budgets {
-        Budgets::within(limit_mib().map_or(STANDARD_MIB, |limit| limit.min(STANDARD_MIB)))
+        Budgets::of_all_roles(limit_mib().unwrap_or(usize::MAX))
     }
 
-    pub(crate) fn video_memory(self) -> video_store::VideoMemory {
-        video_store::VideoMemory::new(u32::try_from(self.playback << 10).unwrap_or(u32::MAX))
+    /// One process has the budgets of all kinds of pods, so they get two fifths as much. Each request needs the budget for requests.
+    fn of_all_roles(limit_mib: usize) -> Budgets {
+        let within = |limit: usize| Budgets::within(limit.min(STANDARD_MIB));
+        Budgets { requests: within(limit_mib).requests, ..within(limit_mib / 5 * 2) }
+    }
+
+    /// Replaces the budgets that a server has flags for.
+    pub(crate) fn with_flags(self, requests: Option<usize>, events: Option<usize>) -> Budgets {
+        let (requests, events) = (requests.unwrap_or(self.requests), events.unwrap_or(self.events));
+        Budgets { requests, events, ..self }
+    }
+
+    pub(crate) fn image_turns(self) -> video_store::ImageTurns {
+        video_store::ImageTurns::new((self.video / 128).clamp(1, 4))
     }
 
     fn within(limit_mib: usize) -> Budgets {
@@ -68,7 +80,7 @@ impl Budgets {
             events: share(64),
             delivery: share(256),
             lease_tables: share(48),
-            playback: share(256),
+            video: share(512),
         }
     }
 }
@@ -79,9 +91,25 @@ pub(crate) fn available_bytes() -> usize {
 }
 
 fn limit_mib() -> Option<usize> {
-    let text = LIMIT_FILES.iter().find_map(|file| std::fs::read_to_string(file).ok())?;
+    let files = limit_files(&read_to_string("/proc/self/cgroup").ok()?);
+    let limits = files.iter().filter_map(|file| read_to_string(file).ok()?.trim().parse().ok());
     // Version 1 writes a huge number for no limit.
-    Some(text.trim().parse::<usize>().ok()? >> 20).filter(|limit| *limit < machine_mib())
+    limits.map(|bytes: usize| bytes >> 20).min().filter(|limit| *limit < machine_mib())
+}
+
+/// The files with the limits of the process's control group and of those above it. A container has only the last one.
+fn limit_files(groups: &str) -> Vec<PathBuf> {
+    let mut files = Vec::new();
+    for line in groups.lines() {
+        let (mount, file, group) = match line.splitn(3, ':').collect::<Vec<_>>()[..] {
+            [_, "", group] => ("/sys/fs/cgroup", "memory.max", group),
+            [_, "memory", group] => ("/sys/fs/cgroup/memory", "memory.limit_in_bytes", group),
+            _ => continue,
+        };
+        let above = Path::new(group.trim_start_matches('/')).ancestors();
+        files.extend(above.map(|group| Path::new(mount).join(group).join(file)));
+    }
+    files
 }
 
 /// The Debian package hides `/proc/meminfo` from the service.
@@ -95,16 +123,30 @@ mod tests {
     use super::*;
 
     #[test]
+    fn the_limits_of_all_groups_above_the_process_count() {
+        let files = |groups| limit_files(groups).into_iter().map(PathBuf::into_os_string);
+        let of_v2 = ["system.slice/leat.service/", "system.slice/", ""];
+        let of_v2 = of_v2.map(|group| format!("/sys/fs/cgroup/{group}memory.max"));
+        assert!(files("0::/system.slice/leat.service\n").eq(of_v2.iter().map(String::as_str)));
+        let of_v1 = ["/sys/fs/cgroup/memory/memory.limit_in_bytes"];
+        assert!(files("5:cpu,cpuacct:/a\n4:memory:/\n").eq(of_v1));
+    }
+
+    #[test]
     fn the_budgets_of_each_role_leave_room_within_any_limit() {
         for limit in [128, 200, 1024, 65_536] {
             let it = Budgets::within(limit);
             let stream =
                 it.tail + it.reads + 2 * it.calls + it.replication_sent + it.replication_received;
             let stream = stream + it.receipts;
-            let gateway = it.requests + it.lease_tables + it.events + 2 * it.playback;
+            let gateway = it.requests + it.lease_tables + it.events + it.video;
             assert!(stream <= limit * 9 / 16 && it.delivery <= limit / 4, "{limit}: {it:?}");
             assert!(stream + it.pack + it.tier <= limit * 25 / 32, "{limit}: {it:?}");
             assert!(gateway <= limit * 7 / 8, "{limit}: {it:?}");
+            let it = Budgets::of_all_roles(limit);
+            let logs = it.tail + it.reads + it.pack + it.receipts + it.tier;
+            let services = it.requests + it.lease_tables + it.events + it.video + it.delivery;
+            assert!(logs + services <= limit * 4 / 5, "{limit}: {it:?}");
         }
     }
 }

@@ -15,6 +15,7 @@ mod commands;
 mod data_dir;
 mod host;
 mod kinds;
+mod memory_watch;
 mod roles;
 mod secret_values;
 mod server;
@@ -28,7 +29,6 @@ mod usable_fields;
 
 use std::time::{Duration, Instant};
 
-use allocator as _;
 use clap::Parser;
 use tokio::task::block_in_place;
 
@@ -56,6 +56,7 @@ fn main() -> anyhow::Result<()> {
     if let Command::SqlProcess = args.command {
         return Ok(analytics_runner::sql_process::serve()?);
     }
+    memory_watch::start(budgets::available_bytes())?;
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
     let is_for_people = matches!(
         args.command,

@@ -9,9 +9,6 @@ use admission::{Client, OpenConnection};
 use auth::User;
 use aws_protocol::dispatch::CORS_HEADERS;
 use aws_protocol::{Encoding, RequestId};
-use aws_service::MediaReply;
-use bytes::Bytes;
-use futures_util::stream::BoxStream;
 use http::header::{self, HeaderValue};
 use http::{Method, Request, Response, StatusCode};
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
@@ -20,7 +17,6 @@ use hyper_util::server::graceful::{GracefulShutdown, Watcher};
 use prometheus_client::registry::Registry;
 use telemetry::Readiness;
 use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::oneshot;
 
 use crate::accounts::Accounts;
 use crate::services;
@@ -115,29 +111,6 @@ impl Connection {
     fn close(&self) {
         self.admitted.close();
     }
-
-    /// Closes the connection if the signal comes.
-    fn close_on(&self, signal: oneshot::Receiver<()>) {
-        let connection = self.clone();
-        tokio::spawn(async move {
-            if signal.await.is_ok() {
-                connection.close();
-            }
-        });
-    }
-
-    fn send_media(
-        &self,
-        MediaReply { content_type, length, pieces, disconnect }: MediaReply,
-        body: impl FnOnce(BoxStream<'static, Bytes>) -> ReplyBody,
-    ) -> Response<ReplyBody> {
-        self.close_on(disconnect);
-        let mut response = typed(content_type, body(pieces));
-        if let Some(length) = length {
-            response.headers_mut().insert(header::CONTENT_LENGTH, length.into());
-        }
-        response
-    }
 }
 
 #[derive(Clone)]
@@ -152,7 +125,10 @@ impl Server {
     pub(crate) fn new(options: ServerOptions) -> Server {
         let (services, memory) = (services::declarations(), options.memory.clone());
         let endpoint = Endpoint::new(Arc::clone(&options.accounts), services, memory);
-        let video = VideoEndpoint { accounts: Arc::clone(&options.accounts) };
+        let video = VideoEndpoint {
+            accounts: Arc::clone(&options.accounts),
+            memory: options.memory.clone(),
+        };
         let signaling = SignalingEndpoint::new(&options);
         Server { options: Arc::new(options), endpoint, video, signaling }
     }

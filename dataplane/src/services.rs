@@ -61,6 +61,7 @@ const SERVICES: &[(&Declaration, Build)] = &[
             collections: Arc::clone(&account.catalogs.face_collections),
             keys: Arc::clone(&account.video.face_keys),
             photos: Arc::clone(&account.video.photos),
+            write_limit: account.video.face_write_limit.clone(),
             video: video.clone(),
             progress: Arc::clone(&account.video.progress),
             clock: Arc::clone(&shared.clock),
@@ -135,8 +136,6 @@ pub(crate) struct Shared {
     pub(crate) keys: Arc<MasterKeys>,
     pub(crate) metrics: Metrics,
     pub(crate) video_metrics: video_store::Metrics,
-    /// The memory limit for the unsent events of an account's subscriptions.
-    pub(crate) event_bytes_max: usize,
     /// The load of on-demand streams.
     pub(crate) load_counters: LoadCounters,
     pub(crate) subscribers: SubscriberPositions,
@@ -215,6 +214,7 @@ pub(crate) struct AccountVideo {
     pub(crate) progress: Lookup<VideoStream, Option<VideoAnalysisProgress>>,
     pub(crate) face_keys: Arc<MasterKeys>,
     pub(crate) photos: Arc<PhotoQueue>,
+    pub(crate) face_write_limit: Option<Arc<rekognition_api::WriteLimit>>,
 }
 
 /// The analytics applications of an account.
@@ -281,7 +281,6 @@ impl Shared {
             keys: Arc::default(),
             metrics: Metrics::register(registry),
             video_metrics: video_store::Metrics::register(registry),
-            event_bytes_max: 0,
             load_counters: LoadCounters::default(),
             subscribers: SubscriberPositions::default(),
         }
@@ -306,7 +305,6 @@ impl Shared {
             random: rand::random,
             keys: Arc::clone(&self.keys),
             metrics: self.metrics.clone(),
-            event_bytes_max: self.event_bytes_max,
             authorizer,
             load_counters: self.load_counters.clone(),
             subscribers: self.subscribers.clone(),

@@ -70,7 +70,6 @@ static STREAMS: LazyLock<StreamsService> = LazyLock::new(|| {
         identity: Identity { region: "us-east-1".into(), account: "000000000000".into() },
         random: || 7,
         keys: Arc::new(MasterKeys::parse(&MasterKeys::new_file()).expect("a key file")),
-        event_bytes_max: 0,
         authorizer: None,
         load_counters: LoadCounters::default(),
         subscribers: Default::default(),
@@ -98,7 +97,7 @@ fuzz_target!(|input: (u8, bool, &[u8])| {
         caller: &caller,
         body: &chunks,
         invocation: None,
-        page_memory: None,
+        memory: None,
     };
     let mut call = Box::pin(aws_service::call(&*STREAMS, request));
     match call.as_mut().poll(&mut Context::from_waker(Waker::noop())) {

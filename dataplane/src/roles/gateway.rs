@@ -71,7 +71,9 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
     let (shards, routes) = route::start(Arc::clone(&streams), Arc::clone(&node_tls));
     load_report::start(load_counters.clone(), routes);
     let dashboards = Dashboards::new(Arc::clone(&keys), &args.video_endpoint);
-    let rooms = SignalingRooms::default();
+    let budgets = Budgets::of_pod().with_flags(args.memory_requests, args.memory_events);
+    let memory = RequestMemory::new(budgets, &mut registry);
+    let rooms = SignalingRooms::new(memory.signaling.clone());
     let positions = SubscriberPositions::default();
     let gateways = match args.namespace.as_deref().zip(args.pod.as_deref()) {
         Some(own) => {
@@ -107,6 +109,7 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
         video_endpoint: args.video_endpoint.trim_end_matches('/').to_owned(),
         dashboards: dashboards.clone(),
         photos: Arc::new(PhotoQueue::new(Arc::new(models.shared()))),
+        face_write_limit: Arc::default(),
         companions: Companions::new(&shards, Budgets::of_pod(), &mut registry),
         shared: Shared {
             shards,
@@ -115,7 +118,6 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
             keys: Arc::clone(&keys),
             metrics: streams_api::Metrics::register(&mut registry),
             video_metrics: video_store::Metrics::register(&mut registry),
-            event_bytes_max: args.memory_events.unwrap_or(Budgets::of_pod().events) << 20,
             load_counters,
             subscribers: positions.clone(),
         },
@@ -128,12 +130,11 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
     let listener = peer::listen(args.listen)?;
     let address = listener.local_addr()?;
     let readiness = Readiness::default();
-    let requests_mib = args.memory_requests.unwrap_or(Budgets::of_pod().requests);
     let server = Server::new(ServerOptions {
         accounts,
         local_clients: None,
         tls,
-        memory: RequestMemory::new(requests_mib << 20, &mut registry),
+        memory,
         readiness: readiness.clone(),
         registry: Arc::new(registry),
         channels: connector,

@@ -190,7 +190,6 @@ pub(crate) async fn serve(
         keys: Arc::clone(&keys),
         metrics: streams_api::Metrics::register(&mut registry),
         video_metrics: video_store::Metrics::register(&mut registry),
-        event_bytes_max: args.memory_events.unwrap_or(Budgets::of_standalone().events) << 20,
         load_counters: load_counters.clone(),
         subscribers: Default::default(),
     };
@@ -249,7 +248,9 @@ pub(crate) async fn serve(
     let video_endpoint = DataEndpoint::default();
     let video_store = videos.store(&shared, warm_buckets);
     let video_reports = video_tasks::Reports::default();
-    let connector = Channels::default();
+    let budgets = Budgets::of_standalone().with_flags(args.memory_requests, args.memory_events);
+    let memory = RequestMemory::new(budgets, &mut registry);
+    let connector = Channels::alone(memory.signaling.clone());
     let available_bytes = crate::budgets::available_bytes() as u64;
     let models = Arc::new(model_pool::Models::new(&args.data_dir, &files_dir, available_bytes));
     let restore_errors = shard_manager::RestoreErrors::default();
@@ -334,6 +335,7 @@ pub(crate) async fn serve(
             turn: args.turn.open()?,
             face_keys: Arc::new(keys.of_faces()),
             photos: Arc::new(rekognition_api::PhotoQueue::new(Arc::clone(&models))),
+            face_write_limit: None,
             progress: {
                 let reports = video_reports.clone();
                 Arc::new(move |stream| reports.borrow().get(&stream.uid).cloned())
@@ -440,12 +442,11 @@ pub(crate) async fn serve(
         vec![Arc::clone(&consumers)]
     });
     let readiness = Readiness::default();
-    let requests_mib = args.memory_requests.unwrap_or(Budgets::of_standalone().requests);
     let server = Server::new(ServerOptions {
         accounts: Arc::new(OneAccount { services, authenticator, id: args.account_id.clone() }),
         local_clients: local_clients(&args),
         tls,
-        memory: RequestMemory::new(requests_mib << 20, &mut registry),
+        memory,
         readiness: readiness.clone(),
         registry: Arc::new(registry),
         channels: connector,

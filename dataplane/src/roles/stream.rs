@@ -101,6 +101,7 @@ pub(crate) async fn run(args: StreamArgs) -> anyhow::Result<()> {
     );
     let readiness = Readiness::default();
     let admin = peer::listen((args.pod.listen, ADMIN_PORT))?;
+    let memory_metrics = admission::Metrics::register(&mut registry);
     tokio::spawn(admin::serve(admin, Arc::new(registry), readiness.clone()));
 
     let shards_dir = data_dir.join("shards");
@@ -127,7 +128,7 @@ pub(crate) async fn run(args: StreamArgs) -> anyhow::Result<()> {
     tracing::info!("serving shards of {pod} after {} ms", started.elapsed().as_millis());
     let server = Server {
         tls,
-        options: ServeOptions::new(Arc::new(node.clone()), budgets.calls << 20),
+        options: ServeOptions::new(Arc::new(node.clone()), budgets.calls << 20, &memory_metrics),
         links: LinkServer::new(replication, budgets.replication_received << 20),
         delivery_host: delivery_host(&namespace),
         own_host,
@@ -233,6 +234,7 @@ impl Server {
     }
 
     async fn serve(&self, socket: TcpStream) -> anyhow::Result<()> {
+        let address = socket.peer_addr()?.ip().to_canonical();
         let handshake = async {
             let start =
                 LazyConfigAcceptor::new(Acceptor::default(), set_up_socket(socket)?).await?;
@@ -245,9 +247,14 @@ impl Server {
         let caller = connection.get_ref().1.peer_certificates().and_then(<[_]>::first);
         let is_from = |name: &str| caller.is_some_and(|caller| is_named(caller, name));
         if is_from(CONTROL_HOST) {
-            serve(self.options.clone(), Box::new(connection)).await?;
+            serve(self.options.for_caller("gateway or operator", address), Box::new(connection))
+                .await?;
         } else if is_from(&self.delivery_host) {
-            serve(self.options.clone().for_readers(), Box::new(connection)).await?;
+            serve(
+                self.options.for_caller("pod of a resource", address).for_readers(),
+                Box::new(connection),
+            )
+            .await?;
         } else if is_from(&self.own_host) {
             self.links.clone().serve(Box::new(connection)).await?;
         } else {

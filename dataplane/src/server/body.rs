@@ -6,13 +6,12 @@ use std::time::Duration;
 
 use admission::Claim;
 use aws_protocol::{ApiError, ErrorCode, RequestBody};
+use aws_service::overloaded;
 use bytes::{Bytes, BytesMut};
 use flate2::read::MultiGzDecoder;
 use http::{HeaderMap, header};
 use http_body_util::BodyExt;
 use hyper::body::Body;
-
-use super::memory::overloaded;
 
 /// The size limit of a body: 10 MiB of records in base64, with partition keys and JSON syntax.
 pub(super) const BODY_BYTES_MAX: usize = 20 << 20;

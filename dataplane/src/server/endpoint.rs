@@ -21,7 +21,7 @@ use super::body::{
 };
 use super::caller::{caller_of, signed_headers, signed_request};
 use super::memory::RequestMemory;
-use super::response::{ReplyBody, as_error, encoded, error, plain, preflight, typed};
+use super::response::{ReplyBody, as_error, encoded, error, media, plain, preflight, typed};
 use super::revocation::{Revoked, UsedKey};
 use super::unread_body::IncomingBody;
 use super::{Connection, sts};
@@ -93,12 +93,11 @@ impl Endpoint {
                 }
                 response
             }
-            Ok(Outcome::Events(EventStream { events, disconnect }, revoked)) => {
-                connection.close_on(disconnect);
+            Ok(Outcome::Events(EventStream { events }, revoked)) => {
                 typed(event_stream::CONTENT_TYPE, ReplyBody::Revocable(events, revoked))
             }
-            Ok(Outcome::Media(media, revoked)) => {
-                connection.send_media(media, |pieces| ReplyBody::Revocable(pieces, revoked))
+            Ok(Outcome::Media(reply, revoked)) => {
+                media(reply, |pieces| ReplyBody::Revocable(pieces, revoked))
             }
             Err(refusal) => {
                 let client = client.unwrap_or_else(|| connection.client(None));
@@ -148,18 +147,15 @@ impl Endpoint {
             (service.account_of_request)(encoding, &body).unwrap_or_else(|| caller.account.clone())
         };
         let services = self.accounts.find(&owner)?;
-        let page_memory = self.memory.for_pages(client);
-        let reserve = || page_memory.reserve_reading(service, operation);
         let request = aws_service::Request {
             operation,
             encoding,
             caller: &caller,
             body: &body,
             invocation: aws_service::Invocation::of(&parts.headers),
-            page_memory: Some(&page_memory),
+            memory: Some((&self.memory.replies, client)),
         };
-        let (reply, _reading) =
-            aws_service::call_with_memory(services.get(service), request, reserve).await?;
+        let reply = aws_service::call(services.get(service), request).await?;
         let revoked = || {
             let key = UsedKey::new(&self.accounts, &authenticator, &signed);
             revocation(key, services.clone(), service, request)
@@ -169,7 +165,6 @@ impl Endpoint {
                 query::response_document(service.xml_namespace, operation, &result)
             }
             Reply::Body(reply) => reply,
-            // Events have their own memory limit.
             Reply::Events(events) => return Ok(Outcome::Events(events, revoked()?)),
             Reply::Media(media) => return Ok(Outcome::Media(media, revoked()?)),
         };
@@ -263,7 +258,7 @@ fn revocation(
                 caller,
                 body,
                 invocation: None,
-                page_memory: None,
+                memory: None,
             };
             aws_service::check_permission(services.get(service), request).await
         }

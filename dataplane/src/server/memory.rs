@@ -1,53 +1,73 @@
 //! The memory of requests and responses, in budgets that [`admission`] shares among clients, and that of connections.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 
-use admission::{Budget, Claim, Client, ConnectionLimit, Metrics, Overloaded};
-use aws_protocol::{ApiError, Declaration, ErrorCode};
-use aws_service::PageMemory;
+use admission::{Budget, Claim, Client, ConnectionLimit, Metrics};
+use aws_protocol::{ApiError, ErrorCode};
+use aws_service::{Pieces, ReplyBudgets, ServerBudgets, overloaded};
 use bytes::Bytes;
 use prometheus_client::registry::Registry;
 use tokio::sync::Semaphore;
 
 use super::response::ReplyBody;
-
-/// With pages of this size, a consumer reads as fast as with larger ones.
-const AMPLE_PAGE_BYTES: usize = 4 << 20;
+use crate::budgets::{Budgets, available_bytes};
 
 /// The limit of open connections. They also get at most a third of the open files, because shards need the others.
 const CONNECTIONS_MAX: usize = 10_000;
+/// One connection for each such part of the process's memory. It takes an eighth of that while it is idle, and seldom a half.
+const BYTES_PER_CONNECTION: usize = 256 << 10;
 /// One connection for each such part of the budget gets a large read buffer.
 const BYTES_PER_LARGE_BUFFER: usize = 4 << 20;
 
 /// Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct RequestMemory {
-    /// For bodies from their first byte, and for responses until their last. Only this budget depends on the speed of clients.
+    /// For bodies from their first byte, and for responses until their last.
     transfers: Budget,
     /// For the copies that the server makes of a body.
     processing: Budget,
-    /// For the [`large_replies`](Declaration::large_replies) that are being read. Reads and writes wait for different things,
-    /// so neither can take the memory of the other.
-    reading: Budget,
-    /// For those that are in the tail of a shard, while others queue. They take turns too, but have their memory already.
-    reading_tail: Budget,
+    /// Reads and writes wait for different things, so neither can take the memory of the other.
+    pub(super) replies: ServerBudgets,
+    /// For the parts of fragments that are arriving with PutMedia.
+    pub(super) video_producers: Budget,
+    /// For the messages that wait for the clients of signaling channels.
+    pub(crate) signaling: Budget,
     pub(super) connections: ConnectionLimit,
     pub(super) large_buffers: Arc<Semaphore>,
 }
 
 impl RequestMemory {
-    pub(crate) fn new(bytes_max: usize, registry: &mut Registry) -> RequestMemory {
+    pub(crate) fn new(
+        Budgets { requests, events, video, .. }: Budgets,
+        registry: &mut Registry,
+    ) -> RequestMemory {
         let metrics = Metrics::register(registry);
-        let budget = |name, sixteenths| Budget::new(name, bytes_max / 16 * sixteenths, &metrics);
+        let budget = |name, mib: usize, sixteenths| {
+            Budget::new(name, (mib << 20) / 16 * sixteenths, &metrics)
+        };
         let connections = CONNECTIONS_MAX.min(crate::host::open_files_max() / 3);
+        let connections = connections.min(available_bytes() / BYTES_PER_CONNECTION);
+        let (transfers, events) = (budget("transfers", requests, 7), budget("events", events, 16));
+        let replies = ServerBudgets {
+            pages: ReplyBudgets {
+                reading: budget("reading", requests, 4),
+                unsent: transfers.clone(),
+            },
+            // The memory in which an event is read becomes that in which it waits.
+            events: ReplyBudgets { reading: events.clone(), unsent: events },
+            video: ReplyBudgets {
+                reading: budget("video_reading", video, 4),
+                unsent: budget("video_unsent", video, 3),
+            },
+        };
         RequestMemory {
-            transfers: budget("transfers", 7),
-            processing: budget("processing", 5),
-            reading: budget("reading", 4),
-            reading_tail: budget("reading_tail", 4),
+            transfers,
+            processing: budget("processing", requests, 5),
+            replies,
+            video_producers: budget("video_producers", video, 8),
+            signaling: budget("signaling", video, 1),
             connections: ConnectionLimit::new(connections, &metrics),
-            large_buffers: Arc::new(Semaphore::new(bytes_max / BYTES_PER_LARGE_BUFFER)),
+            large_buffers: Arc::new(Semaphore::new((requests << 20) / BYTES_PER_LARGE_BUFFER)),
         }
     }
 
@@ -68,10 +88,6 @@ impl RequestMemory {
         self.processing.reserve(client, bytes).await.map_err(overloaded)
     }
 
-    pub(super) fn for_pages<'a>(&'a self, client: &'a Arc<Client>) -> Pages<'a> {
-        Pages { memory: self, client, is_in_tail: AtomicBool::new(false) }
-    }
-
     /// Counts a response until its client has taken it.
     pub(super) fn hold_reply(
         &self,
@@ -88,53 +104,6 @@ impl RequestMemory {
                 ApiError::new(ErrorCode::ServiceUnavailable, message)
             })?
         };
-        Ok(ReplyBody::Whole(reply, Some(Arc::new(claim))))
+        Ok(ReplyBody::Whole(Pieces::counted(reply, claim)))
     }
-}
-
-/// The memory for the response to one call.
-pub(super) struct Pages<'a> {
-    memory: &'a RequestMemory,
-    client: &'a Arc<Client>,
-    is_in_tail: AtomicBool,
-}
-
-impl Pages<'_> {
-    /// Waits for the memory in which an operation reads what it returns, if it needs any.
-    pub(super) async fn reserve_reading(
-        &self,
-        service: &Declaration,
-        operation: &str,
-    ) -> Result<Option<Claim>, ApiError> {
-        let mut large = service.large_replies.iter();
-        let Some((_, bytes)) = large.find(|(name, _)| *name == operation) else { return Ok(None) };
-        let budget = match self.is_in_tail.load(Ordering::Relaxed) {
-            true => &self.memory.reading_tail,
-            false => &self.memory.reading,
-        };
-        budget.reserve(self.client, *bytes).await.map(Some).map_err(overloaded)
-    }
-}
-
-impl PageMemory for Pages<'_> {
-    fn bytes_max(&self) -> usize {
-        self.memory.transfers.offer(self.client)
-    }
-
-    fn page_is_full(&self) {
-        self.memory.transfers.improve_offer(AMPLE_PAGE_BYTES);
-    }
-
-    fn has_queue(&self) -> bool {
-        self.memory.reading.has_queue()
-    }
-
-    fn reads_from_memory(&self) {
-        self.is_in_tail.store(true, Ordering::Relaxed);
-    }
-}
-
-pub(super) fn overloaded(_: Overloaded) -> ApiError {
-    let message = "Other requests are using the memory that this one needs. Try again.";
-    ApiError::new(ErrorCode::ServiceUnavailable, message)
 }

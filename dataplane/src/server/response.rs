@@ -1,22 +1,19 @@
 //! Responses and their bodies.
 
 use std::pin::Pin;
-use std::sync::Arc;
 use std::task::{Context, Poll};
 
-use admission::Claim;
 use aws_protocol::dispatch::PREFLIGHT_MAX_AGE_SECONDS;
 use aws_protocol::{ApiError, Encoding};
+use aws_service::{MediaReply, Pieces};
 use bytes::Bytes;
+use futures_util::stream::BoxStream;
 use futures_util::{Stream, StreamExt};
 use http::header::{self, HeaderValue};
 use http::{HeaderMap, Response, StatusCode};
 use hyper::body::{Body, Frame, SizeHint};
 
 use super::revocation::Revoked;
-
-/// A response is sent in pieces of this size, which show whether its client reads.
-const PIECE_BYTES: usize = 64 << 10;
 
 pub(super) fn error(
     error: &ApiError,
@@ -47,8 +44,8 @@ pub(super) fn as_error(
 /// A complete body, with the headers that the clients of its protocol check.
 pub(super) fn encoded(encoding: Encoding, body: ReplyBody) -> Response<ReplyBody> {
     let header = match (encoding, &body) {
-        (Encoding::Json10, ReplyBody::Whole(bytes, _)) => {
-            Some(("x-amz-crc32", crc_fast::crc32_iso_hdlc(bytes).into()))
+        (Encoding::Json10, ReplyBody::Whole(pieces)) => {
+            Some(("x-amz-crc32", crc_fast::crc32_iso_hdlc(pieces.rest()).into()))
         }
         (Encoding::RpcCbor, _) => {
             Some(("smithy-protocol", HeaderValue::from_static("rpc-v2-cbor")))
@@ -92,11 +89,21 @@ pub(super) fn typed(content_type: &'static str, body: ReplyBody) -> Response<Rep
     response
 }
 
+pub(super) fn media(
+    MediaReply { content_type, length, pieces }: MediaReply,
+    body: impl FnOnce(BoxStream<'static, Bytes>) -> ReplyBody,
+) -> Response<ReplyBody> {
+    let mut response = typed(content_type, body(pieces));
+    if let Some(length) = length {
+        response.headers_mut().insert(header::CONTENT_LENGTH, length.into());
+    }
+    response
+}
+
 /// The body of a response.
 pub(super) enum ReplyBody {
-    /// The bytes that are left to send, and the claim that counts them.
-    Whole(Bytes, Option<Arc<Claim>>),
-    /// Each item is one event, or a piece of media.
+    Whole(Pieces),
+    /// Each item is a piece of events or of media.
     Events(Pin<Box<dyn Stream<Item = Bytes> + Send>>),
     /// Like `Events`, but it fails when its caller loses access. So the client cannot take it for complete.
     Revocable(Pin<Box<dyn Stream<Item = Bytes> + Send>>, Revoked),
@@ -106,27 +113,9 @@ pub(super) enum ReplyBody {
 #[error("the caller has lost access")]
 pub(super) struct RevokedError;
 
-/// A piece of a response. hyper drops it when it has written it, which can be long after it has dropped the body.
-struct Piece {
-    bytes: Bytes,
-    claim: Arc<Claim>,
-}
-
-impl AsRef<[u8]> for Piece {
-    fn as_ref(&self) -> &[u8] {
-        &self.bytes
-    }
-}
-
-impl Drop for Piece {
-    fn drop(&mut self) {
-        self.claim.moved(self.bytes.len());
-    }
-}
-
 impl<T: Into<Bytes>> From<T> for ReplyBody {
     fn from(bytes: T) -> ReplyBody {
-        ReplyBody::Whole(bytes.into(), None)
+        ReplyBody::Whole(bytes.into().into())
     }
 }
 
@@ -139,15 +128,7 @@ impl Body for ReplyBody {
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, Self::Error>>> {
         let events = match &mut *self {
-            ReplyBody::Whole(bytes, _) if bytes.is_empty() => return Poll::Ready(None),
-            ReplyBody::Whole(bytes, claim) => {
-                let piece = bytes.split_to(bytes.len().min(PIECE_BYTES));
-                let piece = match claim.clone() {
-                    Some(claim) => Bytes::from_owner(Piece { bytes: piece, claim }),
-                    None => piece,
-                };
-                return Poll::Ready(Some(Ok(Frame::data(piece))));
-            }
+            ReplyBody::Whole(pieces) => return Poll::Ready(pieces.next().map(Frame::data).map(Ok)),
             ReplyBody::Events(events) => events,
             ReplyBody::Revocable(events, revoked) => {
                 if revoked.as_mut().poll(context).is_ready() {
@@ -162,14 +143,14 @@ impl Body for ReplyBody {
 
     fn is_end_stream(&self) -> bool {
         match self {
-            ReplyBody::Whole(bytes, _) => bytes.is_empty(),
+            ReplyBody::Whole(pieces) => pieces.rest().is_empty(),
             ReplyBody::Events(_) | ReplyBody::Revocable(..) => false,
         }
     }
 
     fn size_hint(&self) -> SizeHint {
         match self {
-            ReplyBody::Whole(bytes, _) => SizeHint::with_exact(bytes.len() as u64),
+            ReplyBody::Whole(pieces) => SizeHint::with_exact(pieces.rest().len() as u64),
             ReplyBody::Events(_) | ReplyBody::Revocable(..) => SizeHint::default(),
         }
     }

@@ -14,10 +14,10 @@ use tokio::sync::mpsc;
 use video_api::{DECLARATION, Progress, PutMedia, VideoService, session_account};
 
 use super::caller::{caller_of, signed_headers, signed_request};
-use super::response::{ReplyBody, error, plain, typed};
+use super::response::{ReplyBody, error, media, plain, typed};
 use super::revocation::UsedKey;
 use super::unread_body::IncomingBody;
-use super::{ClientInfo, Connection};
+use super::{ClientInfo, Connection, RequestMemory};
 use crate::accounts::Accounts;
 
 /// Producers can append the path of PutMedia to an endpoint that already has it.
@@ -38,6 +38,7 @@ const AFTER_CONTINUE: Duration = Duration::from_millis(5);
 #[derive(Clone)]
 pub(super) struct VideoEndpoint {
     pub(super) accounts: Arc<dyn Accounts>,
+    pub(super) memory: RequestMemory,
 }
 
 /// How a PutMedia request ended.
@@ -83,8 +84,9 @@ impl VideoEndpoint {
         let Some(service) = service else {
             return plain(StatusCode::FORBIDDEN, "The streaming session token is not valid.\n");
         };
-        match service.play(page, query).await {
-            Ok(media) => connection.send_media(media, ReplyBody::Events),
+        let budgets = self.memory.replies.video.clone();
+        match service.play(page, query, budgets, Arc::clone(&connection.admitted)).await {
+            Ok(reply) => media(reply, ReplyBody::Events),
             Err(refusal) => plain(refusal.status, refusal.message + "\n"),
         }
     }
@@ -100,9 +102,10 @@ impl VideoEndpoint {
         let signed = signed_request(&parts, &headers, &DECLARATION)?;
         let authenticator = self.accounts.authenticator();
         let user = authenticator.authenticate_stream(&signed, SystemClock.now())?;
+        let memory = (&self.memory.video_producers, &connection.client(Some(user.clone())));
         let (service, caller) = service_of(&*self.accounts, user, connection.peer).await?;
         let (acks, received) = mpsc::channel(ACKS_MAX);
-        let media = service.put_media(&caller, &parts.headers, acks.clone()).await?;
+        let media = service.put_media(&caller, &parts.headers, acks.clone(), memory).await?;
         let stopped = service.stopped();
         let request = Arc::new((service, caller, parts.headers.clone()));
         let revoked = UsedKey::new(&self.accounts, &authenticator, &signed).revoked(move || {

@@ -7,13 +7,13 @@ use catalog_kube::{HiddenStreams, ResourceCache, Streams};
 use encryption::MasterKeys;
 use model_pool::Models;
 use resource_catalog::{SessionKey, VideoCatalog, VideoStream};
-use video_store::{Buckets, VideoMemory, VideoStore, VideoStoreOptions};
+use video_store::{Buckets, ImageTurns, VideoStore, VideoStoreOptions};
 
 use crate::budgets::Budgets;
 use crate::services::Shared;
 
 /// The limit of the container applies to all namespaces together.
-static MEMORY: LazyLock<VideoMemory> = LazyLock::new(|| Budgets::of_pod().video_memory());
+static IMAGE_TURNS: LazyLock<ImageTurns> = LazyLock::new(|| Budgets::of_pod().image_turns());
 
 /// The fragments of the video streams of a namespace.
 pub(crate) fn of_namespace(
@@ -30,7 +30,7 @@ pub(crate) fn of_namespace(
         buckets,
         clock: Arc::clone(&shared.clock),
         random: rand::random,
-        memory: MEMORY.clone(),
+        image_turns: IMAGE_TURNS.clone(),
         metrics: shared.video_metrics.clone(),
     })
 }

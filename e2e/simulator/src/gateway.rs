@@ -36,7 +36,6 @@ impl Gateway {
             random: run::number,
             keys: Arc::clone(&api_server.master_keys),
             metrics: Metrics::register(&mut registry),
-            event_bytes_max: 0,
             authorizer: None,
             load_counters: LoadCounters::default(),
             subscribers: Default::default(),

@@ -213,7 +213,7 @@ impl Pod {
             });
             spawn_local(node.start().await);
             started.replace(Some((node.clone(), engine)));
-            let options = ServeOptions::new(Arc::new(node), 64 << 20);
+            let options = ServeOptions::new(Arc::new(node), 64 << 20, &Default::default());
             while let Some((from, connection)) = incoming.recv().await {
                 match from < GATEWAYS[0] {
                     true => spawn_local(links.clone().serve(Box::new(connection))),

@@ -150,11 +150,16 @@ impl<S: Storage> Reader<S> {
         self.shared.state.borrow().size_bytes()
     }
 
-    /// True if the records from this offset on are in memory, or if there are none.
+    /// The size of the entries with the records from this offset on, if they are in memory and have at most `bytes_max`.
     #[must_use]
-    pub fn is_in_tail(&self, from: Offset) -> bool {
+    pub fn tail_bytes(&self, from: Offset, bytes_max: usize) -> Option<usize> {
         let state = self.shared.state.borrow();
-        state.written().offset <= from || state.tail.starting_at(from).is_some()
+        if state.written().offset <= from {
+            return Some(0);
+        }
+        state.tail.starting_at(from)?.try_fold(0, |sum, batch| {
+            Some(sum + batch.header().length as usize).filter(|sum| *sum <= bytes_max)
+        })
     }
 
     /// The memory that [`read`](Self::read) would need in addition to the tail.

@@ -219,7 +219,7 @@ pub(crate) enum Read {
     OffsetAt { timestamp: UnixMillis, reply: oneshot::Sender<Result<Offset, ReadError>> },
     Sizes { reply: oneshot::Sender<Result<LogSizes, ReadError>> },
     Prefetch { from: Offset, reply: oneshot::Sender<Result<(), ReadError>> },
-    IsInTail { from: Offset, reply: oneshot::Sender<Result<bool, ReadError>> },
+    TailBytes { from: Offset, reply: oneshot::Sender<Result<Option<usize>, ReadError>> },
     TierStatus { reply: oneshot::Sender<Result<TierStatus, ReadError>> },
     Start { reply: oneshot::Sender<Result<Offset, ReadError>> },
     Flush { reply: oneshot::Sender<Result<(), ReadError>> },

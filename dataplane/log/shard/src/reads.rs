@@ -7,6 +7,7 @@
 use std::rc::Rc;
 use std::sync::Arc;
 
+use admission::{Budget, Claim, Client};
 use model::{Offset, UnixMillis};
 use shard_log::{Batch, LogId, Reader};
 use storage::Storage;
@@ -20,10 +21,39 @@ use crate::shared::{ReservedBatches, SharedShard, reserve};
 /// The maximum number of concurrent reads of one shard. Further reads wait in the mailbox.
 const READS_IN_FLIGHT_MAX: usize = 64;
 
+/// Larger reads are not worth measuring, because they share the last lane of a budget.
+const MEASURED_BYTES_MAX: usize = 4 << 20;
+/// Room for records that arrive between the measuring and the read.
+const SPARE_BYTES: usize = 16 << 10;
+
 impl ShardHandle {
-    /// True if a read at `from` waits neither for a disk nor for another process.
-    pub async fn is_in_tail(&self, from: Offset) -> bool {
-        self.ask_read(|reply| Read::IsInTail { from, reply }).await.unwrap_or(false)
+    /// Waits for the memory of a read at `from` that returns at most `bytes_max`, and is then held in `copies`. Returns the claim,
+    /// and the limit for the read.
+    ///
+    /// If that much is not free, it asks the shard how much there is to read. So a consumer that keeps up does not queue behind
+    /// large reads, nor behind those of a pod that does not answer.
+    ///
+    /// # Errors
+    /// The shard is unavailable, or the memory has not become free.
+    pub async fn reserve_read(
+        &self,
+        from: Offset,
+        (bytes_max, copies): (usize, usize),
+        budget: &Budget,
+        client: &Arc<Client>,
+    ) -> Result<(Claim, usize), ReadError> {
+        if let Some(claim) = budget.try_reserve(client, bytes_max * copies) {
+            return Ok((claim, bytes_max));
+        }
+        let bytes = self.tail_bytes(from).await?;
+        let bytes = bytes.map_or(bytes_max, |bytes| bytes_max.min(bytes + SPARE_BYTES));
+        let claim = budget.reserve(client, bytes * copies).await;
+        Ok((claim.map_err(|why| Unavailable::Unreachable(why.to_string().into()))?, bytes))
+    }
+
+    /// The size of the records from this offset on, if they are few and in memory.
+    pub(crate) async fn tail_bytes(&self, from: Offset) -> Result<Option<usize>, ReadError> {
+        self.ask_read(|reply| Read::TailBytes { from, reply }).await
     }
 }
 
@@ -64,8 +94,9 @@ async fn serve<S: Storage>(
         Read::Prefetch { from, reply } => {
             let _ = reply.send(state.prefetch(from, slot).await);
         }
-        Read::IsInTail { from, reply } => {
-            let _ = reply.send(state.reader().map(|reader| reader.is_in_tail(from)));
+        Read::TailBytes { from, reply } => {
+            let _ = reply
+                .send(state.reader().map(|reader| reader.tail_bytes(from, MEASURED_BYTES_MAX)));
         }
         Read::TierStatus { reply } => {
             let _ = reply.send(state.reader().map(|_| state.tier_status()));

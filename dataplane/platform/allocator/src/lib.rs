@@ -3,8 +3,31 @@
 //! mimalloc keeps a page for each size class and thread. With its default pages, much resident memory is free.
 //! `build.rs` makes the pages smaller.
 
+use mimalloc::sys::mi_option_purge_delay;
+
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
+/// While this exists, free memory goes back to the kernel at once. That costs page faults.
+pub struct EagerPurge {
+    earlier_delay: std::ffi::c_long,
+}
+
+impl EagerPurge {
+    #[must_use]
+    pub fn begin() -> EagerPurge {
+        let earlier_delay = mimalloc::option_get(mi_option_purge_delay);
+        mimalloc::option_set(mi_option_purge_delay, 0);
+        mimalloc::collect(true);
+        EagerPurge { earlier_delay }
+    }
+}
+
+impl Drop for EagerPurge {
+    fn drop(&mut self) {
+        mimalloc::option_set(mi_option_purge_delay, self.earlier_delay);
+    }
+}
 
 #[cfg(all(test, target_arch = "x86_64"))]
 mod tests {

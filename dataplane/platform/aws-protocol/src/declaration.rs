@@ -34,9 +34,6 @@ pub struct Declaration {
     pub unavailable: ErrorCode,
     /// True if the resources of the service can have policies. Error messages then mention them.
     pub has_resource_policies: bool,
-    /// The operations that wait for the data of a large response, with the most bytes that they read. Other responses are
-    /// made at once, and are counted when their size is known.
-    pub large_replies: &'static [(&'static str, usize)],
     /// The operations that decode JSON from the chunks of a [`RequestBody`]. For all others, the
     /// server joins the chunks as they arrive.
     pub decodes_chunks: &'static [&'static str],
@@ -98,7 +95,6 @@ impl Declaration {
             statuses: &[],
             unavailable: ErrorCode::ServiceUnavailableException,
             has_resource_policies: false,
-            large_replies: &[],
             decodes_chunks: &[],
             account_of_request: |_, _| None,
         }

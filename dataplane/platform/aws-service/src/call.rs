@@ -1,5 +1,7 @@
 //! A call of an operation.
 
+use std::sync::Arc;
+
 use auth::Caller;
 use aws_protocol::shapes::{Checks, Shape};
 use aws_protocol::{ApiError, Encoding, RequestBody, codec};
@@ -7,8 +9,9 @@ use model::Attempt;
 use serde::Deserialize;
 
 use crate::authorize::authorize;
+use crate::memory::{ReplyBudgets, ReplyMemory, ServerBudgets};
 use crate::permission::{Permission, Target};
-use crate::service::{PageMemory, Request, Service};
+use crate::service::{Request, Service};
 
 /// A request for an operation of the service `S`.
 ///
@@ -90,10 +93,13 @@ impl<'a, S: Service, const TAKES_CBOR: bool> Call<'a, S, TAKES_CBOR> {
         self.request.caller
     }
 
-    /// `None` if memory does not limit the response.
+    /// The memory for the response, in the budgets of its kind.
     #[must_use]
-    pub fn page_memory(&self) -> Option<&'a dyn PageMemory> {
-        self.request.page_memory
+    pub fn memory(&self, kind: fn(&ServerBudgets) -> &ReplyBudgets) -> ReplyMemory {
+        self.request.memory.map_or_else(ReplyMemory::unlimited, |(budgets, client)| ReplyMemory {
+            budgets: kind(budgets).clone(),
+            client: Arc::clone(client),
+        })
     }
 
     /// Identifies the request among the retries of an SDK. This reads the whole body.

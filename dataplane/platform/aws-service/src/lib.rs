@@ -35,9 +35,11 @@ mod changes;
 mod errors;
 mod identity;
 mod invocation;
+mod memory;
 mod operations;
 mod permission;
 mod reply;
+mod sender;
 mod service;
 mod tagged;
 mod target;
@@ -49,14 +51,13 @@ pub use changes::Changes;
 pub use errors::{ResourceKind, internal, invalid_argument, not_served};
 pub use identity::Identity;
 pub use invocation::Invocation;
+pub use memory::{ReplyBudgets, ReplyMemory, ServerBudgets, overloaded};
 pub use permission::{
     AccessRequest, AdditionalPermission, Authorizer, Decision, Permission, ResourceType, Target,
 };
 pub use reply::{Body, EventStream, IntoReply, MediaReply, Reply};
-pub use service::{
-    PageMemory, Refresh, Request, Run, RunningOperation, Service, call, call_with_memory,
-    check_permission,
-};
+pub use sender::{Pieces, Sender};
+pub use service::{Refresh, Request, Run, RunningOperation, Service, call, check_permission};
 pub use tagged::{ChangeTags, Tagged, TagsChanged};
 pub use target::ResourceTarget;
 

@@ -4,8 +4,6 @@
 /// their own path, which a status such as `ACCEPTED` can follow.
 /// With `Name as Other => module,` the operation has the action of `Other` in policies.
 ///
-/// With `Name => module after function,` that function of the module runs before the memory for the reply is reserved.
-///
 /// Each module has `PERMISSION`, `check` and `run`; see the documentation of the crate. The macro generates
 /// `OPERATIONS` (the names), `PATHS` for the [`Declaration`](crate::Declaration), and `start` for
 /// [`Service::start`](crate::Service::start).
@@ -16,7 +14,7 @@ macro_rules! operations {
     };
     (
         $service:ident signed $signing_name:literal
-        $($name:ident $(as $action:ident)? => $module:ident $(after $prepare:ident)? $(at $method:ident $path:literal $($status:ident)?)?,)*
+        $($name:ident $(as $action:ident)? => $module:ident $(at $method:ident $path:literal $($status:ident)?)?,)*
     ) => {
         /// The names of the operations.
         pub const OPERATIONS: &[&str] = &[$(stringify!($name)),*];
@@ -43,7 +41,6 @@ macro_rules! operations {
                     let authorized = Box::pin(async move {
                         let (target, checked) = $module::check(&call)?;
                         let found = call.authorize(target).await?;
-                        $($module::$prepare(service, &found, &checked).await?;)?
                         let run: $crate::Run<'a> = Box::pin(async move {
                             let output = $module::run(service, found, checked).await?;
                             Ok($crate::IntoReply::into_reply(output, request.encoding))

@@ -6,7 +6,6 @@ use aws_protocol::{Encoding, codec};
 use bytes::Bytes;
 use futures_util::Stream;
 use serde::Serialize;
-use tokio::sync::oneshot;
 
 /// The response to a call.
 pub enum Reply {
@@ -24,8 +23,6 @@ pub struct MediaReply {
     /// The size of all pieces, if it is known.
     pub length: Option<u64>,
     pub pieces: Pin<Box<dyn Stream<Item = Bytes> + Send>>,
-    /// As in [`EventStream`].
-    pub disconnect: oneshot::Receiver<()>,
 }
 
 impl IntoReply for MediaReply {
@@ -36,11 +33,8 @@ impl IntoReply for MediaReply {
 
 /// A streaming response.
 pub struct EventStream {
-    /// Each item is one encoded event.
+    /// The encoded events. A large one comes in pieces.
     pub events: Pin<Box<dyn Stream<Item = Bytes> + Send>>,
-    /// Completes with `Ok` when the server must close the connection, because the client does not read its events and
-    /// other clients need their memory.
-    pub disconnect: oneshot::Receiver<()>,
 }
 
 /// The output of an operation: `()`, a [`Body`], or a type that encodes itself.

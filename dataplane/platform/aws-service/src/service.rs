@@ -2,8 +2,10 @@
 
 use std::future::Future;
 use std::pin::Pin;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use admission::Client;
 use auth::Caller;
 use aws_protocol::{ApiError, Declaration, Encoding, ErrorCode, RequestBody};
 use catalog::ChangeError;
@@ -11,6 +13,7 @@ use catalog::ChangeError;
 use crate::errors::uncertain;
 use crate::identity::Identity;
 use crate::invocation::Invocation;
+use crate::memory::ServerBudgets;
 use crate::permission::Authorizer;
 use crate::reply::Reply;
 
@@ -26,22 +29,7 @@ pub struct Request<'a> {
     pub body: &'a RequestBody,
     pub invocation: Option<Invocation<'a>>,
     /// `None` if memory does not limit the response.
-    pub page_memory: Option<&'a dyn PageMemory>,
-}
-
-/// The memory for a response that can have any size.
-pub trait PageMemory: Sync {
-    /// The size for the response. It depends on what is free now, so an operation asks just before it reads.
-    fn bytes_max(&self) -> usize;
-
-    /// Reports that the caller wanted more than the response has.
-    fn page_is_full(&self);
-
-    /// True if other calls wait for their turn to read.
-    fn has_queue(&self) -> bool;
-
-    /// Reports that the call needs no disk, so it need not wait for those that do. This counts only in a prefetch.
-    fn reads_from_memory(&self);
+    pub memory: Option<(&'a ServerBudgets, &'a Arc<Client>)>,
 }
 
 /// An AWS service with the resources of one account.
@@ -89,13 +77,8 @@ pub struct RunningOperation<'a> {
 }
 
 impl RunningOperation<'_> {
-    async fn reply<M>(
-        self,
-        memory: impl Future<Output = Result<M, ApiError>>,
-    ) -> Result<(Reply, M), ApiError> {
-        let run = self.authorized.await?;
-        let memory = memory.await?;
-        Ok((run.await?, memory))
+    async fn reply(self) -> Result<Reply, ApiError> {
+        self.authorized.await?.await
     }
 }
 
@@ -112,18 +95,6 @@ pub async fn check_permission(service: &dyn Service, request: Request<'_>) -> Re
 
 /// Calls an operation of a service.
 ///
-/// # Errors
-/// The error for the client.
-///
-/// # Cancel safety
-/// If the future is dropped, the operation may have been carried out.
-pub async fn call(service: &dyn Service, request: Request<'_>) -> Result<Reply, ApiError> {
-    let called = call_with_memory(service, request, || std::future::ready(Ok(()))).await;
-    called.map(|(reply, ())| reply)
-}
-
-/// Calls an operation of a service. `reserve` waits for the memory in which the reply is made, and which is returned with it.
-///
 /// Clients take `ResourceNotFoundException` as final: KCL and Flink never read that shard again. So the operation is
 /// repeated if the resource turns out to exist. Nothing is stored twice: whatever the first call stored belonged to a
 /// resource that has been deleted since.
@@ -133,22 +104,18 @@ pub async fn call(service: &dyn Service, request: Request<'_>) -> Result<Reply, 
 ///
 /// # Cancel safety
 /// If the future is dropped, the operation may have been carried out.
-pub async fn call_with_memory<M, F: Future<Output = Result<M, ApiError>>>(
-    service: &dyn Service,
-    request: Request<'_>,
-    reserve: impl Fn() -> F,
-) -> Result<(Reply, M), ApiError> {
+pub async fn call(service: &dyn Service, request: Request<'_>) -> Result<Reply, ApiError> {
     let Some(running) = service.start(request) else {
         return Err(service.unknown_operation(request.operation));
     };
     let (operation, started) = (running.operation, Instant::now());
-    let mut result = running.reply(reserve()).await;
+    let mut result = running.reply().await;
     if result.as_ref().is_err_and(|error| error.code == ErrorCode::ResourceNotFoundException) {
         match service.refresh().await {
             Ok(false) => {}
             Ok(true) => {
                 if let Some(again) = service.start(request) {
-                    result = again.reply(reserve()).await;
+                    result = again.reply().await;
                 }
             }
             Err(error) => result = Err(uncertain(service.declaration(), &error)),

@@ -1,5 +1,6 @@
 //! Runs a command of this program in a child process, for work that could crash a server or take all of its memory.
 
+mod memory;
 pub mod message;
 mod sandbox;
 mod socket;
@@ -15,8 +16,13 @@ use rustix::process::{
     DumpableBehavior, Resource, Rlimit, getrlimit, set_dumpable_behavior, setrlimit,
 };
 
+pub use memory::end_largest_above;
 pub use sandbox::restrict_system_calls;
 pub use socket::Socket;
+
+/// The [end](Process::end) of a process that [`end_largest_above`] has stopped.
+pub const ENDED_FOR_MEMORY: &str =
+    "stopped, because the server was about to exceed its memory limit";
 
 /// A command of the program of this process, also if an upgrade has replaced its file. It has no credentials.
 #[must_use]
@@ -29,7 +35,11 @@ pub fn own_command(name: &str) -> Command {
 }
 
 /// It is killed when it is dropped.
-pub struct Process(Child);
+pub struct Process {
+    child: Child,
+    /// Its id can belong to another process from then on.
+    end: Option<String>,
+}
 
 impl Process {
     /// Returns also the socket that is the standard input and output of the process.
@@ -41,14 +51,23 @@ impl Process {
         command.stdin(OwnedFd::from(far.try_clone()?)).stdout(OwnedFd::from(far));
         // Ctrl-C is for the server, which then lets its processes finish.
         let child = command.stderr(Stdio::null()).process_group(0).spawn()?;
-        Ok((Process(child), stream))
+        memory::add(child.id());
+        Ok((Process { child, end: None }, stream))
     }
 
     /// Returns how the process has ended.
     pub fn end(&mut self) -> String {
-        // It can have ended by itself.
-        let _ = self.0.kill();
-        self.0.wait().map_or_else(|error| error.to_string(), |status| status.to_string())
+        let end = || {
+            let lacked_memory = memory::remove(self.child.id());
+            // It can have ended by itself.
+            let _ = self.child.kill();
+            match self.child.wait() {
+                _ if lacked_memory => ENDED_FOR_MEMORY.to_owned(),
+                Ok(status) => status.to_string(),
+                Err(error) => error.to_string(),
+            }
+        };
+        self.end.get_or_insert_with(end).clone()
     }
 }
 

@@ -12,7 +12,8 @@ use crate::body::{
 };
 use crate::{
     DecodeError, FOLLOW_STATE_VERSION, RECEIPTS_VERSION, REPLICATION_VERSION, RESTORE_VERSION,
-    SIZES_VERSION, SOURCE_POSITION_BYTES_MAX, SOURCE_POSITION_VERSION, TIER_VERSION, begin, end,
+    SIZES_VERSION, SOURCE_POSITION_BYTES_MAX, SOURCE_POSITION_VERSION, TAIL_BYTES_VERSION,
+    TIER_VERSION, begin, end,
 };
 
 const CONSUMER_BYTES_MAX: usize = 128;
@@ -113,6 +114,11 @@ pub enum Call {
         shard: ShardRef,
         from: Offset,
     },
+    /// Get the size of the records from this offset on, if they are few and in memory.
+    GetTailBytes {
+        shard: ShardRef,
+        from: Offset,
+    },
     /// Get the position in the source from which a mirror copies records.
     SourcePosition(ShardRef),
     /// Store this position. Only the holder of its lease may.
@@ -191,6 +197,7 @@ mod kind {
     pub(super) const APPEND_ONCE: u8 = 27;
     pub(super) const GET_TIME: u8 = 28;
     pub(super) const FOLLOW_STATE: u8 = 29;
+    pub(super) const GET_TAIL_BYTES: u8 = 30;
 }
 
 const BODY_BYTES: usize = 64 + RequestPart::ENCODED_BYTES_MAX;
@@ -203,6 +210,7 @@ impl Call {
         match self {
             Call::Append { deduplication: Some(_), .. } | Call::GetTime(_) => RECEIPTS_VERSION,
             Call::FollowState(_) => FOLLOW_STATE_VERSION,
+            Call::GetTailBytes { .. } => TAIL_BYTES_VERSION,
             Call::GetLogInfo(_) | Call::Deliver { .. } => REPLICATION_VERSION,
             Call::GetSizes(_) => SIZES_VERSION,
             Call::GetTierStatus(_) | Call::Prefetch { .. } => TIER_VERSION,
@@ -334,6 +342,11 @@ impl Call {
             Call::GetLogInfo(shard) => of(kind::GET_LOG_INFO, shard),
             Call::GetSizes(shard) => of(kind::GET_SIZES, shard),
             Call::GetTierStatus(shard) => of(kind::GET_TIER_STATUS, shard),
+            Call::GetTailBytes { shard, from } => {
+                let mut body = of(kind::GET_TAIL_BYTES, shard);
+                body.put_u64_le(from.0);
+                body
+            }
             Call::Prefetch { shard, from } => {
                 let mut body = of(kind::PREFETCH, shard);
                 body.put_u64_le(from.0);
@@ -363,7 +376,7 @@ impl Call {
 }
 
 pub(crate) fn decode(kind: u8, mut body: Bytes) -> Result<Call, DecodeError> {
-    if !(kind::HELLO..=kind::FOLLOW_STATE).contains(&kind) {
+    if !(kind::HELLO..=kind::GET_TAIL_BYTES).contains(&kind) {
         return Err(DecodeError::Kind(kind));
     }
     let call = decode_body(kind, &mut body);
@@ -461,6 +474,7 @@ fn decode_body(kind: u8, body: &mut Bytes) -> Option<Call> {
         kind::GET_LOG_INFO => Call::GetLogInfo(shard),
         kind::GET_SIZES => Call::GetSizes(shard),
         kind::GET_TIER_STATUS => Call::GetTierStatus(shard),
+        kind::GET_TAIL_BYTES => Call::GetTailBytes { shard, from: Offset(get_u64(body)?) },
         kind::PREFETCH => Call::Prefetch { shard, from: Offset(get_u64(body)?) },
         kind::PLAN_RESTORE => Call::PlanRestore(shard),
         kind::LIST_FORMER_STREAMS => Call::ListFormerStreams(shard),

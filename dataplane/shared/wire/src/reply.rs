@@ -51,6 +51,8 @@ pub enum Reply {
     Checkpoint(Option<Offset>),
     /// To `GetTime`.
     Time(UnixMillis),
+    /// To `GetTailBytes`; `None` if the size is unknown.
+    TailBytes(Option<u64>),
     /// To `SourcePosition`; empty if none is stored.
     SourcePosition(String),
     /// To `PlanRestore`: the shards, origins and boundaries, as JSON of a stream's status.
@@ -138,6 +140,7 @@ mod kind {
     pub(super) const RESTORE_PLAN: u8 = 145;
     pub(super) const FORMER_STREAMS: u8 = 146;
     pub(super) const TIME: u8 = 147;
+    pub(super) const TAIL_BYTES: u8 = 148;
 }
 
 const BODY_BYTES: usize = 64;
@@ -223,6 +226,11 @@ impl Reply {
             Reply::Claimed { is_wanted } => {
                 let mut body = frame(kind::CLAIMED);
                 body.put_u8(u8::from(*is_wanted));
+                body
+            }
+            Reply::TailBytes(bytes) => {
+                let mut body = frame(kind::TAIL_BYTES);
+                bytes.iter().for_each(|bytes| body.put_u64_le(*bytes));
                 body
             }
             Reply::Time(time) => {
@@ -316,7 +324,7 @@ fn encode_records(id: u64, records: &Records) -> bytes::BytesMut {
 }
 
 pub(crate) fn decode(kind: u8, mut body: Bytes) -> Result<Reply, DecodeError> {
-    if !(kind::HELLO..=kind::TIME).contains(&kind) {
+    if !(kind::HELLO..=kind::TAIL_BYTES).contains(&kind) {
         return Err(DecodeError::Kind(kind));
     }
     let reply = decode_body(kind, &mut body);
@@ -354,6 +362,8 @@ fn decode_body(kind: u8, body: &mut Bytes) -> Option<Reply> {
         kind::CLAIMED => Reply::Claimed { is_wanted: get_u8(body)? != 0 },
         kind::CHECKPOINT if body.is_empty() => Reply::Checkpoint(None),
         kind::CHECKPOINT => Reply::Checkpoint(Some(get_offset(body)?)),
+        kind::TAIL_BYTES if body.is_empty() => Reply::TailBytes(None),
+        kind::TAIL_BYTES => Reply::TailBytes(Some(get_u64(body)?)),
         kind::TIME => Reply::Time(UnixMillis(get_u64(body)?)),
         kind::SOURCE_POSITION => Reply::SourcePosition(get_text(body, SOURCE_POSITION_BYTES_MAX)?),
         kind::RESTORE_PLAN => Reply::RestorePlan(get_bytes(body)?),

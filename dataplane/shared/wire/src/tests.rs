@@ -101,6 +101,7 @@ fn call() -> impl Strategy<Value = Call> {
         }),
         shard().prop_map(Call::GetTierStatus),
         (shard(), offset()).prop_map(|(shard, from)| Call::Prefetch { shard, from }),
+        (shard(), offset()).prop_map(|(shard, from)| Call::GetTailBytes { shard, from }),
         (text, any::<u64>(), bytes()).prop_map(|(from, log, message)| Call::Deliver {
             from,
             log,
@@ -207,6 +208,7 @@ fn reply() -> impl Strategy<Value = Reply> {
         any::<bool>().prop_map(|is_wanted| Reply::Claimed { is_wanted }),
         proptest::option::of(offset()).prop_map(Reply::Checkpoint),
         any::<u64>().prop_map(|time| Reply::Time(UnixMillis(time))),
+        any::<Option<u64>>().prop_map(Reply::TailBytes),
         numbers().prop_map(|marks| Reply::Refused(Refusal::Replayed(marks))),
         bytes().prop_map(Reply::RestorePlan),
         bytes().prop_map(Reply::FormerStreams),

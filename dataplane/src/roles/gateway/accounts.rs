@@ -49,6 +49,7 @@ pub(super) struct AccountsOptions {
     pub(super) turn: Option<Arc<TurnServer>>,
     pub(super) dashboards: crate::server::Dashboards,
     pub(super) photos: Arc<rekognition_api::PhotoQueue>,
+    pub(super) face_write_limit: Arc<rekognition_api::WriteLimit>,
     pub(super) companions: Companions,
     pub(super) shared: Shared,
     pub(super) client: kube::Client,
@@ -172,6 +173,7 @@ impl Namespaces {
             turn: self.options.turn.clone(),
             face_keys: Arc::new(shared.keys.of_namespace(namespace).of_faces()),
             photos: Arc::clone(&self.options.photos),
+            face_write_limit: Some(Arc::clone(&self.options.face_write_limit)),
             progress: {
                 let (cache, own) = (Arc::clone(&caches.video_streams), namespace.to_owned());
                 Arc::new(move |it| {

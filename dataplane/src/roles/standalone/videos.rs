@@ -46,7 +46,7 @@ impl Videos {
             buckets,
             clock: Arc::new(SystemClock),
             random: rand::random,
-            memory: Budgets::of_standalone().video_memory(),
+            image_turns: Budgets::of_standalone().image_turns(),
             metrics: shared.video_metrics.clone(),
         })
     }

@@ -13,7 +13,7 @@ use video_api::{ChannelAccess, ChannelConnector, ReceivedTexts, SignalingClient,
 use super::gateways::Gateways;
 
 /// The signaling channels of all accounts. Cheap to clone.
-#[derive(Clone, Default)]
+#[derive(Clone)]
 pub(crate) struct Channels {
     pub(crate) rooms: SignalingRooms,
     /// The gateways that share the channels. `None` for a single process.
@@ -30,6 +30,14 @@ pub(super) enum Connected {
 }
 
 impl Channels {
+    pub(crate) fn alone(memory: admission::Budget) -> Channels {
+        Channels {
+            rooms: SignalingRooms::new(memory),
+            #[cfg(feature = "kubernetes")]
+            gateways: None,
+        }
+    }
+
     pub(super) async fn connect(&self, access: ChannelAccess) -> Result<Connected, ApiError> {
         #[cfg(feature = "kubernetes")]
         if let Some(gateways) = &self.gateways

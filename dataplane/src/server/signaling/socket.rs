@@ -243,6 +243,10 @@ mod tests {
 
     type Client = WebSocketStream<DuplexStream>;
 
+    fn rooms() -> SignalingRooms {
+        SignalingRooms::new(admission::Budget::new("signaling", 1 << 20, &Default::default()))
+    }
+
     fn served(rooms: &SignalingRooms, member: Value) -> DuplexStream {
         let (near, far) = tokio::io::duplex(1 << 20);
         let access = json!({"channel": "door", "member": member, "message_ttl_seconds": 60});
@@ -268,7 +272,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_connection_ends_after_an_hour_or_when_the_client_is_silent() {
-        let (rooms, started) = (SignalingRooms::default(), Instant::now());
+        let (rooms, started) = (rooms(), Instant::now());
         let mut master = client(served(&rooms, json!("Master"))).await;
         assert_eq!(next(&mut master).await, r#"{"messageType":"GO_AWAY"}"#);
         assert_eq!(started.elapsed().as_secs(), 3540);
@@ -283,7 +287,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_client_learns_why_its_connection_ends() {
-        let rooms = SignalingRooms::default();
+        let rooms = rooms();
         let mut first = client(served(&rooms, json!("Master"))).await;
         let mut master = client(served(&rooms, json!("Master"))).await;
         assert_eq!(next(&mut first).await, "1000");
@@ -303,7 +307,7 @@ mod tests {
     #[cfg(feature = "kubernetes")]
     #[tokio::test]
     async fn a_gateway_passes_frames_on_and_ends_with_its_own() {
-        let rooms = SignalingRooms::default();
+        let rooms = rooms();
         let ((near, far), (stop, stopped)) =
             (tokio::io::duplex(64), tokio::sync::oneshot::channel());
         tokio::spawn(relay(near, served(&rooms, json!("Master")), async {

@@ -13,7 +13,7 @@ use aws_service::{
 use futures_util::stream;
 use model::{StreamName, UnixMillis};
 use serde::Deserialize;
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::mpsc;
 
 use super::get_stream_columns::sample;
 use super::{Call, InspectionService};
@@ -158,7 +158,6 @@ pub(super) async fn run(
         content_type: "application/x-ndjson",
         length: None,
         pieces: Box::pin(stream::poll_fn(move |context| received.poll_recv(context))),
-        disconnect: oneshot::channel().1,
     })
 }
 

@@ -5,26 +5,25 @@
 //!                          └── encoded once per encoding, by the first subscriber that needs it
 //! ```
 //!
-//! A subscriber that lags reads the shard itself until it has caught up. A subscriber that falls behind the feed does
-//! the same again, so slow subscribers do not delay others.
+//! A subscriber that lags reads the shard itself until it has caught up. A subscriber that falls behind the feed, or whose
+//! client stalls, does the same again, so slow subscribers do not delay others.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
+use admission::{Claim, Client};
 use aws_protocol::Encoding;
+use aws_service::ReplyMemory;
 use bytes::Bytes;
-use model::limits::RECORD_KIB_MAX;
 use model::{Offset, UnixMillis};
 use shard::{ReadError, ReadReply, ReadRequest, ShardHandle, ShardKey, Unavailable};
-use tokio::sync::{OwnedSemaphorePermit, broadcast};
-
-use crate::event_memory::EventMemory;
+use tokio::sync::broadcast;
 
 /// The size limit of a batch, as on AWS, where events have at most about 1 MB.
-pub(crate) const BATCH_BYTES_MAX: usize = 1 << 20;
+const BATCH_BYTES_MAX: usize = 1 << 20;
 /// The largest number of records in a batch.
-const BATCH_RECORDS_MAX: usize = 10_000;
+pub(crate) const BATCH_RECORDS_MAX: usize = 10_000;
 /// The number of batches that a subscriber can lag before it must read the shard itself.
 const BATCHES_BUFFERED: usize = 4;
 /// The time between a failed read and the next one.
@@ -46,39 +45,28 @@ pub(crate) struct RecordBatch {
     /// The events with all records of the batch.
     json: OnceLock<Bytes>,
     cbor: OnceLock<Bytes>,
-    /// Released when the last event has been sent.
-    memory: Arc<OwnedSemaphorePermit>,
-}
-
-/// An event with the memory that is reserved for it.
-struct Event {
-    bytes: Bytes,
-    _memory: Arc<OwnedSemaphorePermit>,
-}
-
-impl AsRef<[u8]> for Event {
-    fn as_ref(&self) -> &[u8] {
-        &self.bytes
-    }
+    pub(crate) memory: Claim,
 }
 
 impl RecordBatch {
-    /// Reads the records from offset `from` on. Without any, it returns the offset of the next record as `Ok(Err(_))`,
-    /// which is after `from` when records have expired. Waits for enough memory for a record of `record_bytes_max`.
+    /// Reads the records from offset `from` on, up to a number and a size. Without any, it returns the offset of the next
+    /// record as `Ok(Err(_))`, which is after `from` when records have expired.
     pub(crate) async fn read(
         handle: &ShardHandle,
         from: Offset,
+        (records_max, bytes_max): (usize, usize),
         record_bytes_max: usize,
-        memory: &EventMemory,
+        ReplyMemory { budgets, client }: &ReplyMemory,
     ) -> Result<Result<RecordBatch, Offset>, ReadError> {
         handle.prefetch(from).await?;
-        let kib = |payload: usize| (payload * MEMORY_PER_PAYLOAD).div_ceil(1024);
-        let most = u32::try_from(kib(record_bytes_max.max(BATCH_BYTES_MAX)));
-        let mut reserved = memory.acquire(most.unwrap_or(u32::MAX)).await;
+        // Large records are rare, so the copies of one are counted only once it has been read.
+        let most = (BATCH_BYTES_MAX.max(record_bytes_max / MEMORY_PER_PAYLOAD), MEMORY_PER_PAYLOAD);
+        let (mut memory, reserved) =
+            handle.reserve_read(from, most, &budgets.reading, client).await?;
         let request = ReadRequest {
             from,
-            bytes_max: BATCH_BYTES_MAX,
-            records_max: BATCH_RECORDS_MAX,
+            bytes_max: bytes_max.min(reserved).min(BATCH_BYTES_MAX),
+            records_max,
             wait: Duration::ZERO,
             charged: false,
         };
@@ -93,14 +81,14 @@ impl RecordBatch {
         let Some((offset, timestamp)) = last else {
             return Ok(Err(read.from().max(from)));
         };
-        let kept = reserved.split(kib(payload).min(reserved.num_permits()));
+        memory.settle(payload * MEMORY_PER_PAYLOAD);
         Ok(Ok(RecordBatch {
             end: offset.advance(1),
             last: timestamp,
             read,
             json: OnceLock::new(),
             cbor: OnceLock::new(),
-            memory: Arc::new(kept.unwrap_or(reserved)),
+            memory,
         }))
     }
 
@@ -110,27 +98,17 @@ impl RecordBatch {
             Encoding::Cbor => &self.cbor,
             _ => &self.json,
         };
-        let allowed = || Event { bytes: encode(), _memory: Arc::clone(&self.memory) };
-        cell.get_or_init(|| Bytes::from_owner(allowed())).clone()
+        cell.get_or_init(encode).clone()
     }
 }
 
 /// The feeds of all shards with subscribers. Clones share them.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub(crate) struct Feeds {
     by_shard: Arc<Mutex<HashMap<ShardKey, broadcast::Sender<Arc<RecordBatch>>>>>,
-    /// The memory for unsent events.
-    pub(crate) memory: EventMemory,
 }
 
 impl Feeds {
-    /// Limits the memory of unsent events to `bytes_max`, but to no less than the largest event needs.
-    pub(crate) fn new(bytes_max: usize) -> Feeds {
-        let largest = (RECORD_KIB_MAX as usize) * MEMORY_PER_PAYLOAD;
-        let memory = EventMemory::new((bytes_max / 1024).max(largest));
-        Feeds { by_shard: Arc::default(), memory }
-    }
-
     fn lock(&self) -> MutexGuard<'_, HashMap<ShardKey, broadcast::Sender<Arc<RecordBatch>>>> {
         self.by_shard.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -143,6 +121,7 @@ impl Feeds {
         handle: &ShardHandle,
         next: Offset,
         record_bytes_max: usize,
+        memory: &ReplyMemory,
     ) -> broadcast::Receiver<Arc<RecordBatch>> {
         let mut by_shard = self.lock();
         if let Some(sender) = by_shard.get(&key) {
@@ -157,6 +136,10 @@ impl Feeds {
             sender,
             next: handle.progress().commit_end.max(next),
             record_bytes_max,
+            memory: ReplyMemory {
+                client: Client::internal("the feed of a shard"),
+                ..memory.clone()
+            },
         };
         tokio::spawn(feed.run());
         receiver
@@ -170,6 +153,7 @@ struct SharedReader {
     sender: broadcast::Sender<Arc<RecordBatch>>,
     next: Offset,
     record_bytes_max: usize,
+    memory: ReplyMemory,
 }
 
 impl SharedReader {
@@ -187,8 +171,8 @@ impl SharedReader {
                 }
                 continue;
             }
-            let (max, memory) = (self.record_bytes_max, &self.feeds.memory);
-            match RecordBatch::read(&self.handle, self.next, max, memory).await {
+            let (limits, max) = ((BATCH_RECORDS_MAX, BATCH_BYTES_MAX), self.record_bytes_max);
+            match RecordBatch::read(&self.handle, self.next, limits, max, &self.memory).await {
                 Ok(Ok(batch)) => {
                     self.next = batch.end;
                     // Without subscribers, the next iteration ends the feed.

@@ -26,7 +26,6 @@ pub fn visit_replies(visitor: &mut impl ts_rs::TypeVisitor) {
 pub static INSPECTION: Declaration = Declaration {
     unavailable: ErrorCode::ServiceUnavailable,
     has_resource_policies: true,
-    large_replies: &[("SearchRecords", search_records::REPLY_BYTES)],
     account_of_request,
     ..Declaration::json("kinesis", "LeatStreams_v1")
 };
@@ -36,7 +35,7 @@ operations! {
     GetRecentShardIterator as GetShardIterator => get_recent_shard_iterator,
     GetRecordCounts as ListShards => get_record_counts,
     GetStreamSizes as DescribeStreamSummary => get_stream_sizes,
-    SearchRecords as GetRecords => search_records after prefetch,
+    SearchRecords as GetRecords => search_records,
 }
 
 /// Leat's own operations on the streams of one account.

@@ -13,7 +13,6 @@ mod data_keys;
 mod distribution;
 mod encryption_ops;
 mod errors;
-mod event_memory;
 mod feed;
 mod inherited_marks;
 mod inspection;

@@ -68,7 +68,7 @@ operations! {
     DescribeStreamSummary => describe_stream_summary,
     DisableEnhancedMonitoring => disable_enhanced_monitoring,
     EnableEnhancedMonitoring => enable_enhanced_monitoring,
-    GetRecords => get_records after prefetch,
+    GetRecords => get_records,
     GetResourcePolicy => get_resource_policy,
     GetShardIterator => get_shard_iterator,
     IncreaseStreamRetentionPeriod => increase_stream_retention_period,

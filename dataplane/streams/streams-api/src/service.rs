@@ -30,8 +30,6 @@ pub static DECLARATION: Declaration = Declaration {
     encodings: &[Encoding::Json, Encoding::Cbor],
     unavailable: ErrorCode::ServiceUnavailable,
     has_resource_policies: true,
-    // 10 MiB of records, with their framing.
-    large_replies: &[("GetRecords", 11 << 20)],
     decodes_chunks: &["PutRecords"],
     account_of_request,
     ..Declaration::json("kinesis", "Kinesis_20131202")
@@ -52,8 +50,6 @@ pub struct StreamsOptions {
     pub keys: Arc<MasterKeys>,
     /// Shared by all accounts of the process.
     pub metrics: Metrics,
-    /// The memory limit for unsent events of all subscriptions.
-    pub event_bytes_max: usize,
     /// Checks the permissions of the account's users. `None` permits everything.
     pub authorizer: Option<Arc<dyn Authorizer>>,
     /// Counts the load of on-demand streams.
@@ -80,7 +76,7 @@ impl StreamsService {
     #[must_use]
     pub fn new(options: StreamsOptions) -> StreamsService {
         StreamsService {
-            feeds: Feeds::new(options.event_bytes_max),
+            feeds: Feeds::default(),
             subscriptions: Subscriptions::new(),
             turns: Arc::default(),
             marks: MarkCache::default(),

@@ -1,31 +1,29 @@
 //! A subscription: the events of one shard for one consumer.
 //!
 //! A subscription ends at the end of a closed shard, after five minutes, when another request replaces it, or when the
-//! stream or the consumer is deleted. The server requests the next event when it has written the last one to the
-//! socket.
+//! stream or the consumer is deleted. The next event is made when the client has taken most of the earlier ones.
 
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
+use admission::Claim;
 use auth::Caller;
 use aws_protocol::event_stream::{self, exception, initial_response};
 use aws_protocol::{ApiError, Encoding, ErrorCode};
-use aws_service::{EventStream, Permission, authorize};
+use aws_service::{EventStream, Permission, ReplyMemory, Sender, authorize};
 use bytes::Bytes;
 use catalog::{RecordLimits, ShardMetric, Stream};
-use futures_util::stream::{self, StreamExt};
 use model::limits::{SUBSCRIBER_BYTES_PER_SECOND, SUBSCRIPTION_LIFETIME};
 use model::quota::TokenBucket;
 use model::{Offset, SequenceNumber, Shard, ShardState, UnixMillis};
 use shard::{ReadError, ShardHandle, ShardKey, Unavailable};
 use tokio::sync::broadcast::error::RecvError;
 use tokio::sync::{broadcast, watch};
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout};
 
 use crate::errors::{self, STREAM};
-use crate::event_memory::SubscribedClient;
-use crate::feed::RecordBatch;
+use crate::feed::{BATCH_RECORDS_MAX, RecordBatch};
 use crate::position::is_stored;
 use crate::record_page::{Next, RecordPage, StoredRecord};
 use crate::resource::ConsumerId;
@@ -41,6 +39,10 @@ const HEARTBEAT: Duration = Duration::from_secs(5);
 const CLOSED_PAUSE: Duration = Duration::from_millis(50);
 /// The time between a failed read and the next one.
 const ERROR_PAUSE: Duration = Duration::from_secs(1);
+/// A subscription that waits this long for its client or for memory leaves the feed, whose batches it would keep in memory.
+const FEED_WAIT_MAX: Duration = Duration::from_secs(1);
+/// Stalled clients are disconnected until a subscription that lags gets events of this size.
+const AMPLE_EVENT_BYTES: usize = 128 << 10;
 
 /// The parameters of a new subscription.
 pub(crate) struct SubscriptionStart {
@@ -59,7 +61,7 @@ type CatchingUp = Pin<Box<dyn Future<Output = Result<CatchUpResult, ApiError>> +
 
 /// The result of reading the records after `next`.
 enum CatchUpResult {
-    Records(Arc<RecordBatch>),
+    Records(Box<RecordBatch>),
     /// There are no more records after `next`. New ones arrive in the feed.
     Tip {
         next: Offset,
@@ -85,7 +87,7 @@ struct Subscription {
     live: Option<Live>,
     /// The read of the records after `next`, while the subscription has not joined the feed.
     catching_up: Option<CatchingUp>,
-    client: SubscribedClient,
+    memory: ReplyMemory,
     throttle: Option<TokenBucket>,
     deadline: Instant,
     heartbeat: Instant,
@@ -99,6 +101,7 @@ pub(crate) fn events(
     service: &StreamsService,
     encoding: Encoding,
     start: SubscriptionStart,
+    memory: ReplyMemory,
 ) -> EventStream {
     let SubscriptionStart {
         caller,
@@ -113,7 +116,6 @@ pub(crate) fn events(
     let now = Instant::now();
     let has_limits = stream.settings.limits == RecordLimits::Aws;
     let rate = SUBSCRIBER_BYTES_PER_SECOND;
-    let (client, disconnect) = service.feeds.memory.add_client();
     let subscription = Subscription {
         encoding,
         consumer,
@@ -130,19 +132,17 @@ pub(crate) fn events(
         next: from,
         live: None,
         catching_up: None,
-        client,
+        memory: memory.clone(),
         deadline: now + SUBSCRIPTION_LIFETIME,
         heartbeat: now + HEARTBEAT,
         has_sent_event: false,
         is_over: false,
     };
-    let first = stream::once(std::future::ready(initial_response(encoding)));
-    let rest = stream::unfold(subscription, |mut subscription| async move {
-        let event = subscription.next_event().await?;
-        Some((event, subscription))
-    });
-    EventStream { events: Box::pin(first.chain(rest)), disconnect }
+    EventStream { events: Sender::spawn(memory, |sender| subscription.run(sender)) }
 }
+
+/// An event, with its memory if it has records.
+type Event = (Bytes, Option<Claim>);
 
 /// The reason why a waiting subscription continues.
 enum WakeReason {
@@ -154,17 +154,24 @@ enum WakeReason {
 }
 
 impl Subscription {
-    /// Waits for the next event. Returns `None` at the end of the subscription.
-    async fn next_event(&mut self) -> Option<Bytes> {
-        self.client.read();
-        let (before, is_first) = (self.next, !self.has_sent_event);
-        let event = if self.is_over { None } else { self.find_event().await };
-        if is_first || before != self.next {
-            self.store_position();
+    async fn run(mut self, sender: Sender) {
+        sender.put(initial_response(self.encoding)).await;
+        while !self.is_over {
+            if timeout(FEED_WAIT_MAX, sender.ready()).await.is_err() {
+                self.live = None;
+                sender.ready().await;
+            }
+            let before = self.next;
+            let event = self.find_event().await;
+            if !std::mem::replace(&mut self.has_sent_event, true) || before != self.next {
+                self.store_position();
+            }
+            match event {
+                Some((event, Some(claim))) => sender.put_claimed(event, claim).await,
+                Some((event, None)) => sender.put(event).await,
+                None => return,
+            }
         }
-        self.has_sent_event = true;
-        self.client.sent();
-        event
     }
 
     fn store_position(&self) {
@@ -178,23 +185,28 @@ impl Subscription {
             .set(key, SubscriberPosition { next: self.next.0, client, updated });
     }
 
-    async fn find_event(&mut self) -> Option<Bytes> {
+    async fn find_event(&mut self) -> Option<Event> {
         loop {
             if self.deadline <= Instant::now() {
                 return None;
             }
             if let Err(error) = self.update_from_catalog().await {
-                return Some(self.fail(&error));
+                return Some((self.fail(&error), None));
             }
             if let Some(end) = self.end() {
-                return Some(end);
+                return Some((end, None));
             }
             if self.live.is_none() && self.catching_up.is_none() {
                 self.catching_up = Some(Box::pin(self.catch_up()));
             }
             match self.wait().await {
                 WakeReason::CaughtUp(Ok(CatchUpResult::Records(batch))) => {
-                    return self.deliver(&batch).await;
+                    if let Some(ended) = self.throttle(&batch).await {
+                        return self.end_with_reason(ended);
+                    }
+                    let event = self.encode(&batch);
+                    self.advance(&batch);
+                    return Some((event, Some(batch.memory)));
                 }
                 WakeReason::CaughtUp(Ok(CatchUpResult::Tip { next, live })) => {
                     self.next = self.next.max(next);
@@ -205,13 +217,24 @@ impl Subscription {
                         self.heartbeat = Instant::now();
                     }
                 }
-                WakeReason::CaughtUp(Err(error)) => return Some(self.fail(&error)),
+                WakeReason::CaughtUp(Err(error)) => return Some((self.fail(&error), None)),
                 WakeReason::Received(Ok(batch)) => {
                     if self.next < batch.read.from() {
                         // The subscription fell behind or has just joined. It reads the missing records first.
                         self.live = None;
                     } else if self.next < batch.end {
-                        return self.deliver(&batch).await;
+                        if let Some(ended) = self.throttle(&batch).await {
+                            return self.end_with_reason(ended);
+                        }
+                        let (event, ReplyMemory { budgets, client }) =
+                            (self.encode(&batch), &self.memory);
+                        let claim = budgets.unsent.reserve(client, event.len());
+                        if let Ok(Ok(claim)) = timeout(FEED_WAIT_MAX, claim).await {
+                            self.advance(&batch);
+                            return Some((event, Some(claim)));
+                        }
+                        // Its own reads fit the memory that is left.
+                        self.live = None;
                     }
                 }
                 WakeReason::Received(Err(RecvError::Lagged(_))) => self.live = None,
@@ -220,20 +243,18 @@ impl Subscription {
                     tokio::time::sleep(CLOSED_PAUSE).await;
                 }
                 WakeReason::Changed => {}
-                WakeReason::Heartbeat => return Some(self.heartbeat()),
+                WakeReason::Heartbeat => return Some((self.heartbeat(), None)),
                 WakeReason::MustEnd(ended) => return self.end_with_reason(ended),
             }
         }
     }
 
-    fn end_with_reason(&mut self, ended: EndReason) -> Option<Bytes> {
-        match ended {
-            EndReason::Stopping => None,
-            EndReason::Replaced => Some(self.fail(&ApiError::new(
-                ErrorCode::ResourceInUseException,
-                "Another active subscription exists for this consumer: it took over.",
-            ))),
-        }
+    fn end_with_reason(&mut self, ended: EndReason) -> Option<Event> {
+        let replaced = ApiError::new(
+            ErrorCode::ResourceInUseException,
+            "Another active subscription exists for this consumer: it took over.",
+        );
+        (ended == EndReason::Replaced).then(|| (self.fail(&replaced), None))
     }
 
     /// Updates the stream and the shard from the catalog, and checks permissions again if the stream changed.
@@ -280,18 +301,21 @@ impl Subscription {
         let (feeds, handle, mut next) =
             (self.service.feeds.clone(), self.handle.clone(), self.next);
         let key = ShardKey { stream: self.stream.uid, shard: self.shard.id };
+        let memory = self.memory.clone();
         async move {
             let mut joined = None;
             loop {
                 let found = match is_stored(&handle, next).await {
                     Ok(true) => {
-                        RecordBatch::read(&handle, next, record_bytes_max, &feeds.memory).await
+                        memory.budgets.unsent.improve_offer(AMPLE_EVENT_BYTES);
+                        let limits = RecordPage::limits(memory.page_bytes(), BATCH_RECORDS_MAX);
+                        RecordBatch::read(&handle, next, limits, record_bytes_max, &memory).await
                     }
                     Ok(false) => Ok(Err(next)),
                     Err(error) => Err(error),
                 };
                 match found {
-                    Ok(Ok(batch)) => return Ok(CatchUpResult::Records(Arc::new(batch))),
+                    Ok(Ok(batch)) => return Ok(CatchUpResult::Records(Box::new(batch))),
                     // After joining the feed, it reads once more, because records that arrived before are not in the
                     // feed.
                     Ok(Err(from)) => {
@@ -299,7 +323,7 @@ impl Subscription {
                         if let Some(live) = joined.take() {
                             return Ok(CatchUpResult::Tip { next, live });
                         }
-                        joined = Some(feeds.join(key, &handle, next, record_bytes_max));
+                        joined = Some(feeds.join(key, &handle, next, record_bytes_max, &memory));
                     }
                     // A missing object needs a person, who has to learn its name.
                     Err(ReadError::Unavailable(
@@ -307,7 +331,9 @@ impl Subscription {
                     )) => {
                         return Err(errors::unavailable(key.shard, &why));
                     }
-                    Err(error @ ReadError::NoKey(_)) => return Err(errors::key_error(&error)),
+                    Err(error @ ReadError::NoKey(_)) => {
+                        return Err(errors::key_error(&error));
+                    }
                     // The shard recovers without intervention. Until then, heartbeats keep the connection open.
                     Err(_) => {
                         joined = None;
@@ -347,42 +373,48 @@ impl Subscription {
         woken
     }
 
-    async fn deliver(&mut self, batch: &RecordBatch) -> Option<Bytes> {
+    /// The records of a batch that are not sent yet.
+    fn unsent<'a>(
+        &self,
+        batch: &'a RecordBatch,
+    ) -> impl Iterator<Item = StoredRecord<'a>> + use<'a> {
         let from = self.next;
-        let now = self.service.now();
-        let mut bytes = 0;
-        let mut count = 0;
-        let records = || batch.read.records().filter(|(record, _)| from <= record.offset);
-        for (record, _) in records() {
-            bytes += record.data.len();
-            count += 1;
+        batch.read.records().filter(move |(record, _)| from <= record.offset)
+    }
+
+    /// Waits until the limits of the stream allow a batch, or until the subscription must end.
+    async fn throttle(&mut self, batch: &RecordBatch) -> Option<EndReason> {
+        let (records, throttle) = (self.unsent(batch), self.throttle.as_mut()?);
+        let (bytes, now) = (records.map(|(it, _)| it.data.len() as u64).sum(), self.service.now());
+        let admitted = throttle.check(bytes, now);
+        throttle.charge(bytes, now);
+        timeout(admitted.err()?, self.registration.end_reason()).await.ok()
+    }
+
+    fn behind(&self, batch: &RecordBatch) -> Duration {
+        match batch.read.progress.commit_end <= batch.end {
+            true => Duration::ZERO,
+            false => self.service.now().since(batch.last),
         }
-        if let Some(throttle) = &mut self.throttle {
-            let admitted = throttle.check(bytes as u64, now);
-            throttle.charge(bytes as u64, now);
-            if let Err(pause) = admitted {
-                tokio::select! {
-                    biased;
-                    ended = self.registration.end_reason() => return self.end_with_reason(ended),
-                    () = tokio::time::sleep(pause) => {}
-                }
-            }
-        }
-        self.next = batch.end;
-        self.last = Some(batch.last);
+    }
+
+    fn encode(&self, batch: &RecordBatch) -> Bytes {
+        let next = self.continuation(batch.end, batch.last);
+        let encode = || self.event(self.unsent(batch).collect(), next, self.behind(batch));
+        // A subscription that has already sent a part of the batch needs an event of its own.
+        if self.next == batch.read.from() { batch.event(self.encoding, encode) } else { encode() }
+    }
+
+    /// Counts a batch as sent.
+    fn advance(&mut self, batch: &RecordBatch) {
+        let sizes = self.unsent(batch).map(|(record, _)| record.data.len());
+        let (count, bytes) = sizes.fold((0, 0), |(count, bytes), size| (count + 1, bytes + size));
+        (self.next, self.last) = (batch.end, Some(batch.last));
+        self.heartbeat = Instant::now() + HEARTBEAT;
         let (metrics, shard) = (&self.service.options.metrics, self.shard.id);
         metrics.count_shard_metric(&self.stream, shard, ShardMetric::OutgoingBytes, bytes as u64);
         metrics.count_shard_metric(&self.stream, shard, ShardMetric::OutgoingRecords, count as u64);
-        self.heartbeat = Instant::now() + HEARTBEAT;
-        let behind = match batch.read.progress.commit_end <= batch.end {
-            true => Duration::ZERO,
-            false => now.since(batch.last),
-        };
-        self.service.options.metrics.count_event(&self.stream.name, count, bytes, behind);
-        let encode = || self.event(records().collect(), self.continuation(), behind);
-        // A subscription that has already sent a part of the batch needs an event of its own.
-        let is_whole = from == batch.read.from();
-        Some(if is_whole { batch.event(self.encoding, encode) } else { encode() })
+        metrics.count_event(&self.stream.name, count, bytes, self.behind(batch));
     }
 
     /// An event without records. It keeps the connection open and reports the lag.
@@ -390,7 +422,7 @@ impl Subscription {
         self.heartbeat = Instant::now() + HEARTBEAT;
         let is_behind = self.next < self.handle.progress().commit_end;
         let behind = if is_behind { self.service.now().since(self.last()) } else { Duration::ZERO };
-        self.event(Vec::new(), self.continuation(), behind)
+        self.event(Vec::new(), self.continuation(self.next, self.last()), behind)
     }
 
     /// The arrival time of the last record that was sent. Before the first one, it is the arrival time of the newest
@@ -400,11 +432,11 @@ impl Subscription {
     }
 
     /// The sequence number with which the client can subscribe again, either at it or after it.
-    fn continuation(&self) -> Next {
+    fn continuation(&self, next: Offset, last: UnixMillis) -> Next {
         let Shard { id, created, .. } = self.shard;
-        let number = match self.next.0.checked_sub(1) {
+        let number = match next.0.checked_sub(1) {
             None => SequenceNumber::starting(id, created),
-            Some(before) => SequenceNumber::of_record(id, created, Offset(before), self.last()),
+            Some(before) => SequenceNumber::of_record(id, created, Offset(before), last),
         };
         Next::SequenceNumber(number.continuation().to_string())
     }

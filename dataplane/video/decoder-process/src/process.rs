@@ -27,6 +27,8 @@ pub enum DecodeError {
     TooSlow,
     #[error("the decoder's process has crashed, or needed too much memory ({0})")]
     Crashed(String),
+    #[error("the server has no memory for the decoder now")]
+    NoMemory,
     #[error("the decoder's output is invalid: {0}")]
     Invalid(io::Error),
 }
@@ -91,6 +93,7 @@ impl Running {
             Err(error) => Err(match error.kind() {
                 io::ErrorKind::WouldBlock => DecodeError::TooSlow,
                 io::ErrorKind::InvalidData => DecodeError::Invalid(error),
+                _ if self.process.end() == child_process::ENDED_FOR_MEMORY => DecodeError::NoMemory,
                 _ => DecodeError::Crashed(self.process.end()),
             }),
         }

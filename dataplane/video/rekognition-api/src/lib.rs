@@ -10,7 +10,9 @@ mod processors;
 mod service;
 mod shapes;
 mod tags;
+mod writes;
 
 pub use ops::{DECLARATION, OPERATIONS};
 pub use photos::PhotoQueue;
 pub use service::{RekognitionOptions, RekognitionService};
+pub use writes::WriteLimit;

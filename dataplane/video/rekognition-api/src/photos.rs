@@ -136,6 +136,7 @@ async fn analyse(
 fn photo_error(error: &DecodeError) -> ApiError {
     let code = match error {
         DecodeError::Start(_) => return internal(error),
+        DecodeError::NoMemory => ErrorCode::ServiceUnavailableException,
         DecodeError::TooLarge(_) => ErrorCode::ImageTooLargeException,
         _ => ErrorCode::InvalidImageFormatException,
     };

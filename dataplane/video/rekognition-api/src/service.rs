@@ -17,6 +17,7 @@ use vision::{FaceVector, Gallery, rekognition};
 use crate::errors::{faces_error, invalid};
 use crate::photos::{AnalysedPhoto, PhotoQueue, Selection};
 use crate::shapes::{CollectionInput, SearchInput};
+use crate::writes::{Edit, WriteLimit, Writes};
 
 pub(crate) const COLLECTIONS: ResourceType =
     ResourceType::new("Collection", "facecollections", "rekognition", "collection");
@@ -31,6 +32,8 @@ pub struct RekognitionOptions {
     /// The [keys of faces](MasterKeys::of_faces).
     pub keys: Arc<MasterKeys>,
     pub photos: Arc<PhotoQueue>,
+    /// `None` if the catalog keeps no earlier revisions.
+    pub write_limit: Option<Arc<WriteLimit>>,
     pub video: VideoService,
     pub progress: FindProgress,
     pub clock: Arc<dyn Clock>,
@@ -40,6 +43,7 @@ pub struct RekognitionOptions {
 pub struct RekognitionService {
     pub(crate) options: RekognitionOptions,
     changes: Changes,
+    writes: Writes<FaceCollection>,
     photo_turn: Arc<Mutex<()>>,
     /// Held while a stream processor is created, because its name must be unique among all video streams.
     pub(crate) creating_processor: Mutex<()>,
@@ -72,10 +76,16 @@ pub(crate) fn face_matches(
         .collect()
 }
 
+/// The approximate size of the collection's resource.
+fn stored_bytes(collection: &FaceCollection) -> usize {
+    2_048 + collection.faces.as_ref().map_or(0, |faces| faces.data.len())
+}
+
 impl RekognitionService {
     #[must_use]
     pub fn new(options: RekognitionOptions) -> RekognitionService {
         RekognitionService {
+            writes: Writes::new(options.write_limit.clone()),
             options,
             changes: Changes::new(COLLECTIONS.kind),
             photo_turn: Arc::default(),
@@ -125,31 +135,45 @@ impl RekognitionService {
         self.faces(&*self.newest(collection).await?)
     }
 
-    /// Changes the newest version of a collection. `decide` returns false if nothing has changed.
+    /// Changes the newest version of a collection.
     pub(crate) async fn change(
         &self,
         collection: &FaceCollection,
-        decide: impl Fn(&mut FaceCollection) -> Result<bool, ApiError>,
+        edit: impl Fn(&mut FaceCollection) -> Result<(), ApiError>,
     ) -> Result<(), ApiError> {
-        self.changes
-            .change(&*self.options.collections, self.identity(), &collection.name, decide)
-            .await
-            .map(drop)
+        let _turn = self.writes.turn(stored_bytes(collection)).await?;
+        self.write(&collection.name, edit).await
     }
 
+    /// Like [`change`](Self::change), but concurrent calls share a write.
     pub(crate) async fn change_faces(
         &self,
         collection: &FaceCollection,
-        edit: impl Fn(StoredFaces) -> Result<StoredFaces, FacesError>,
+        edit: impl Fn(StoredFaces) -> Result<StoredFaces, FacesError> + Send + Sync + 'static,
     ) -> Result<(), ApiError> {
-        let keys = &self.options.keys;
-        let decide = |newest: &mut FaceCollection| {
-            let stored = StoredFaces::open(newest, keys)
-                .and_then(&edit)
-                .and_then(|faces| faces.store(newest, keys));
-            stored.map(|()| true).map_err(|error| faces_error(collection, &error))
-        };
-        self.change(collection, decide).await
+        let (keys, name) = (Arc::clone(&self.options.keys), &collection.name);
+        let (created, deleted) =
+            (collection.created, COLLECTIONS.kind.not_found(name, self.identity()));
+        let edit: Edit<FaceCollection> = Box::new(move |newest| {
+            if newest.created != created {
+                return Err(deleted.clone());
+            }
+            let faces = StoredFaces::open(newest, &keys).and_then(&edit);
+            faces.and_then(|it| it.store(newest, &keys)).map_err(|it| faces_error(newest, &it))
+        });
+        self.writes.merge((name, stored_bytes(collection)), edit, |all| self.write(name, all)).await
+    }
+
+    async fn write(
+        &self,
+        name: &StreamName,
+        edit: impl Fn(&mut FaceCollection) -> Result<(), ApiError>,
+    ) -> Result<(), ApiError> {
+        let decide = |newest: &mut FaceCollection| edit(newest).map(|()| true);
+        self.changes
+            .change(&*self.options.collections, self.identity(), name, decide)
+            .await
+            .map(drop)
     }
 
     pub(crate) async fn analyse(

@@ -69,7 +69,7 @@ impl Tagged<RekognitionService> for FaceCollection {
         service: &'a RekognitionService,
         change: ChangeTags<'a>,
     ) -> TagsChanged<'a> {
-        Box::pin(service.change(self, |it| change(&mut it.spec.tags).map(|()| true)))
+        Box::pin(service.change(self, |it| change(&mut it.spec.tags)))
     }
 }
 

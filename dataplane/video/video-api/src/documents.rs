@@ -1,10 +1,11 @@
 //! Sends stored fragments as the documents of GetMedia.
 
+use aws_service::Sender;
 use bytes::Bytes;
 use media::document::{self, FragmentIdentity};
 use video_store::{FragmentEntry, FragmentStore};
 
-use crate::send::{Converted, Sender};
+use crate::send::{Converted, send_converted, wait_to_convert};
 
 pub(crate) const CONTENT_TYPE: &str = "video/webm";
 
@@ -52,13 +53,13 @@ pub(crate) async fn send_fragment(
     }
     if (sent as u64) < entry.bytes {
         let read = |missing| async move {
-            let memory = store.memory.reserve(entry.bytes).await;
+            let memory = wait_to_convert(sender, entry).await;
             let copy = store.read_copy(entry).await.map_err(unreadable)?;
             let bytes = pieces_of(sent, copy.ok_or(missing)?.slice(sent..)).concat();
             Ok(Converted { bytes, memory })
         };
         let copy = read(if sent == 0 { SendError::Missing } else { SendError::Unreadable }).await?;
-        sender.send_converted(copy, || read(SendError::Unreadable)).await?;
+        send_converted(sender, copy, || read(SendError::Unreadable)).await?;
     }
     if let Some(position) = position {
         sender.put(document::position(position.millis_behind_now, &number).into()).await;

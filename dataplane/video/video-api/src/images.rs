@@ -1,7 +1,9 @@
 //! Images of stored fragments.
 
+use admission::Overloaded;
 use aws_protocol::ApiError;
-use decoder_process::Decoder;
+use aws_service::{ReplyMemory, overloaded};
+use decoder_process::{DecodeError, Decoder};
 use model::StreamUid;
 pub(crate) use pictures::{ImageFormat, ImageSettings};
 use video_store::{FragmentStore, Indexed};
@@ -18,6 +20,7 @@ pub(crate) struct ImageMaker<'a> {
     service: &'a VideoService,
     stream: StreamUid,
     store: &'a FragmentStore,
+    memory: &'a ReplyMemory,
     settings: ImageSettings,
     /// The decoder of the last images.
     decoder: Option<Permitted>,
@@ -28,9 +31,17 @@ impl<'a> ImageMaker<'a> {
         service: &'a VideoService,
         stream: StreamUid,
         store: &'a FragmentStore,
+        memory: &'a ReplyMemory,
         settings: ImageSettings,
     ) -> ImageMaker<'a> {
-        ImageMaker { service, stream, store, settings, decoder: service.next_page.take(&stream) }
+        ImageMaker {
+            service,
+            stream,
+            store,
+            memory,
+            settings,
+            decoder: service.next_page.take(&stream),
+        }
     }
 
     pub(crate) fn finish(self, has_next_page: bool) {
@@ -48,14 +59,15 @@ impl<'a> ImageMaker<'a> {
         let (entry, count, settings) = (&indexed.entry, times_ms.len(), self.settings);
         let start_ms = footage::start_ms(entry);
         let times_ms: Vec<i64> = times_ms.iter().map(|it| start_ms.saturating_add(*it)).collect();
-        let memory = &self.service.options.store.options.memory;
+        let turns = &self.service.options.store.options.image_turns;
         // For another group of pictures, the request returns its permit and waits behind other requests.
         let (mut decoder, permit, footage) = loop {
             let (decoder, permit) = match self.decoder.take() {
                 Some(kept) => kept,
-                None => (Decoder::default(), memory.decoding().await),
+                None => (Decoder::default(), turns.decoding().await),
             };
-            let Some(footage) = footage::read(self.store, indexed, &times_ms).await? else {
+            let Some(footage) = footage::read(self.store, self.memory, indexed, &times_ms).await?
+            else {
                 return Ok(vec![None; count]);
             };
             if !decoder.is_in_other_group(&footage, times_ms[0]) {
@@ -64,6 +76,7 @@ impl<'a> ImageMaker<'a> {
         };
         let make = move || (decoder.images_at(&footage, &times_ms, &settings), decoder, permit);
         Ok(match tokio::task::spawn_blocking(make).await {
+            Ok(((_, Err(DecodeError::NoMemory)), ..)) => return Err(overloaded(Overloaded)),
             Ok(((images, decoded), decoder, permit)) => {
                 if let Err(error) = decoded {
                     tracing::warn!(fragment = %entry.number, "making images of a fragment failed: {error}");

@@ -12,7 +12,8 @@ use std::collections::VecDeque;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use aws_service::MediaReply;
+use admission::{Client, Connection};
+use aws_service::{MediaReply, ReplyBudgets, ReplyMemory};
 use http::StatusCode;
 use media::{Codec, Track, mp4, read_tracks};
 use model::Offset;
@@ -118,6 +119,7 @@ struct Player {
     service: VideoService,
     stream: Arc<VideoStream>,
     store: FragmentStore,
+    memory: ReplyMemory,
     session: Session,
     parameters: Parameters,
 }
@@ -127,12 +129,23 @@ impl VideoService {
     ///
     /// # Errors
     /// The session token is invalid or expired, or there is no such media.
-    pub async fn play(&self, page: &str, query: &str) -> Result<MediaReply, PlayError> {
+    pub async fn play(
+        &self,
+        page: &str,
+        query: &str,
+        budgets: ReplyBudgets,
+        connection: Arc<Connection>,
+    ) -> Result<MediaReply, PlayError> {
         let parameters = Parameters::parse(query);
         let (stream, session) = self.open_session(&parameters.token)?;
         self.options.store.metrics().player_requests.of(&stream).inc();
         let store = self.store(&stream)?;
-        let player = Player { service: self.clone(), stream, store, session, parameters };
+        // Players have no key, so those of a stream share the memory like one user.
+        let (namespace, user) =
+            (self.identity().account.clone(), format!("player of {}", stream.name));
+        let memory =
+            ReplyMemory { budgets, client: Arc::new(Client { namespace, user, connection }) };
+        let player = Player { service: self.clone(), stream, store, memory, session, parameters };
         match page {
             "getHLSMasterPlaylist.m3u8" => player.master_playlist().await,
             "getHLSMediaPlaylist.m3u8" => player.media_playlist().await,
@@ -157,7 +170,7 @@ impl Player {
         let bits_per_second = entry.bytes * 8000 / entry.length_ms.max(1);
         let (token, is_transport_stream) =
             (&self.parameters.token, self.session.is_transport_stream);
-        Ok(self.whole(PLAYLIST, renditions.playlist(token, bits_per_second, is_transport_stream)))
+        self.whole(PLAYLIST, renditions.playlist(token, bits_per_second, is_transport_stream))
     }
 
     /// The tracks of the newest fragment, without sound if another one lacks it. Returns also the hashes of all tracks that
@@ -194,7 +207,7 @@ impl Player {
     async fn manifest(&self) -> Result<MediaReply, PlayError> {
         let (renditions, periods) = self.periods().await?;
         let (token, now) = (&self.parameters.token, self.service.now().0);
-        Ok(self.whole(MANIFEST, manifest::write(&self.session, token, &renditions, &periods, now)))
+        self.whole(MANIFEST, manifest::write(&self.session, token, &renditions, &periods, now))
     }
 
     async fn live_periods(&self, listed: Vec<Indexed>) -> Result<Vec<Period>, PlayError> {
@@ -219,8 +232,12 @@ impl Player {
         Ok(live.finish())
     }
 
-    fn whole(&self, content_type: &'static str, body: impl Into<Vec<u8>>) -> MediaReply {
-        respond_with(&self.store.memory, content_type, body.into())
+    fn whole(
+        &self,
+        content_type: &'static str,
+        body: impl Into<Vec<u8>>,
+    ) -> Result<MediaReply, PlayError> {
+        Ok(respond_with(&self.memory, content_type, body.into())?)
     }
 
     async fn media_playlist(&self) -> Result<MediaReply, PlayError> {
@@ -229,16 +246,13 @@ impl Player {
             && self.session.discontinuities != DiscontinuityMode::Always;
         if let Some(part_ms) = self.stream.partial_segment_ms().filter(|_| can_have_parts) {
             let (entries, open) = self.awaited_entries().await?;
-            return Ok(self.playlist(&entries, PlaylistEnd::LowLatency(part_ms, open.as_ref())));
+            return self.playlist(&entries, PlaylistEnd::LowLatency(part_ms, open.as_ref()));
         }
         let (entries, is_complete) = self.entries().await?;
-        Ok(self.playlist(
-            &entries,
-            if is_complete { PlaylistEnd::Complete } else { PlaylistEnd::Open },
-        ))
+        self.playlist(&entries, if is_complete { PlaylistEnd::Complete } else { PlaylistEnd::Open })
     }
 
-    fn playlist(&self, entries: &[Indexed], end: PlaylistEnd<'_>) -> MediaReply {
+    fn playlist(&self, entries: &[Indexed], end: PlaylistEnd<'_>) -> Result<MediaReply, PlayError> {
         let Parameters { token, track, .. } = &self.parameters;
         self.whole(PLAYLIST, playlist::write(&self.session, token, *track, entries, end))
     }
@@ -304,7 +318,7 @@ impl Player {
         let found = found.ok_or_else(|| PlayError::not_found(EXPIRED))?;
         let tracks = tracks_of(&self.store, &found.entry).await?;
         let (track, codec) = self.track(&tracks)?;
-        Ok(self.whole(MP4, mp4::initialization(track, &codec)))
+        self.whole(MP4, mp4::initialization(track, &codec))
     }
 
     fn track<'a>(&self, tracks: &'a [Track]) -> Result<(&'a Track, Codec), PlayError> {

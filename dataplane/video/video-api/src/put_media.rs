@@ -5,14 +5,15 @@
 
 use std::sync::Arc;
 
+use admission::{Budget, Claim, Client};
 use auth::Caller;
-use aws_protocol::{ApiError, ErrorCode};
-use aws_service::{Permission, authorize, invalid_argument};
+use aws_protocol::ApiError;
+use aws_service::{Permission, authorize, invalid_argument, overloaded};
 use bytes::Bytes;
 use http::HeaderMap;
 use resource_catalog::VideoStream;
-use tokio::sync::{OwnedSemaphorePermit, mpsc};
-use video_store::{Recording, RecordingStep, StorageError};
+use tokio::sync::mpsc;
+use video_store::{PART_BYTES, Recording, RecordingStep, StorageError};
 
 use crate::ack::{self, AckStage};
 use crate::errors::not_ready;
@@ -26,7 +27,7 @@ const PERMISSION: Permission = Permission::new("create").on("media");
 pub struct PutMedia {
     recording: Recording,
     acks: Option<mpsc::Sender<Bytes>>,
-    _permit: OwnedSemaphorePermit,
+    memory: Claim,
 }
 
 /// What the server does next.
@@ -41,12 +42,13 @@ impl VideoService {
     /// Starts a PutMedia request after its signature was verified. Acknowledgements are sent to `acks`.
     ///
     /// # Errors
-    /// The headers are invalid, the caller lacks the permission, or the stream does not exist.
+    /// The headers are invalid, the caller lacks the permission, the stream does not exist, or other producers have all memory.
     pub async fn put_media(
         &self,
         caller: &Caller,
         headers: &HeaderMap,
         acks: mpsc::Sender<Bytes>,
+        (budget, client): (&Budget, &Arc<Client>),
     ) -> Result<PutMedia, ApiError> {
         let header = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
         let base_ms = match header("x-amzn-fragment-timecode-type") {
@@ -61,12 +63,10 @@ impl VideoService {
         };
         let stream = self.authorize_producer(caller, headers).await?;
         let wants_acks = header("x-amzn-fragment-acknowledgment-required") != Some("0");
-        let permit = Arc::clone(&self.producers).try_acquire_owned().map_err(|_| {
-            let message = "Too many producers are connected; try again.";
-            ApiError::new(ErrorCode::ClientLimitExceededException, message)
-        })?;
+        let memory = budget.reserve(client, PART_BYTES).await.map_err(overloaded)?;
         let recording = self.options.store.record(stream, base_ms).await.map_err(not_ready)?;
-        Ok(PutMedia { recording, acks: wants_acks.then_some(acks), _permit: permit })
+        memory.moved(0);
+        Ok(PutMedia { recording, acks: wants_acks.then_some(acks), memory })
     }
 
     /// Checks the permission for a PutMedia request, and returns its stream.
@@ -94,6 +94,7 @@ impl PutMedia {
     /// # Cancel safety
     /// After dropping the future, the request must end: a part of a fragment can be missing.
     pub async fn push(&mut self, bytes: &[u8]) -> Result<Progress, StorageError> {
+        self.memory.moved(bytes.len());
         self.recording.push(bytes);
         self.store().await
     }

@@ -7,16 +7,13 @@ use aws_service::{Authorizer, Changes, Identity};
 use catalog::ChangeError;
 use model::{StreamName, UnixMillis};
 use resource_catalog::{SessionKey, VideoCatalog, VideoStream};
-use tokio::sync::{Semaphore, watch};
+use tokio::sync::watch;
 use video_store::{FragmentStore, VideoStore};
 
 use crate::errors::{VIDEO_STREAM, not_ready};
 use crate::images::NextPage;
 use crate::signaling::SignalingOptions;
 use crate::signaling::state::Signaling;
-
-/// The limit for PutMedia requests at a time. Each needs about a MiB.
-const PRODUCERS_MAX: usize = 1_000;
 
 /// The parts of a [`VideoService`].
 pub struct VideoOptions {
@@ -38,7 +35,6 @@ pub struct VideoOptions {
 pub struct VideoService {
     pub(crate) options: Arc<VideoOptions>,
     changes: Arc<Changes>,
-    pub(crate) producers: Arc<Semaphore>,
     pub(crate) next_page: NextPage,
     stopping: Arc<watch::Sender<bool>>,
     signaling: Option<Arc<Signaling>>,
@@ -50,7 +46,6 @@ impl VideoService {
         VideoService {
             options: Arc::new(options),
             changes: Arc::new(Changes::new(VIDEO_STREAM)),
-            producers: Arc::new(Semaphore::new(PRODUCERS_MAX)),
             next_page: NextPage::default(),
             stopping: Arc::new(watch::Sender::new(false)),
             signaling: None,

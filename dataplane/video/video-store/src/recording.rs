@@ -15,7 +15,7 @@ use crate::stream_state::StreamState;
 use crate::video_store::{NotReady, VideoStore};
 
 /// Parts are stored from this size on, which limits the memory of a connection.
-const PART_BYTES: usize = 256 << 10;
+pub const PART_BYTES: usize = 256 << 10;
 
 /// The media of one connection.
 pub struct Recording {

@@ -11,7 +11,6 @@ use shard_log::RecordBuffer;
 
 use crate::entry::{FragmentEntry, SelectorClock};
 use crate::fragment_number::FragmentNumber;
-use crate::memory::StreamMemory;
 use crate::time_blocks::{BLOCK_ENTRIES, BlockScan, TimeBlocks};
 use crate::warm_bucket::{Extent, WarmBucket};
 
@@ -39,8 +38,6 @@ pub struct FragmentStore {
     pub media: ShardHandle,
     pub index: ShardHandle,
     pub(crate) bucket: Option<WarmBucket>,
-    /// For the fragments that clients read.
-    pub memory: StreamMemory,
     pub(crate) time_blocks: Arc<Mutex<TimeBlocks>>,
 }
 

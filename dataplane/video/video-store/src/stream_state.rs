@@ -10,7 +10,6 @@ use shard::{AppendError, ReadError};
 
 use crate::entry::FragmentEntry;
 use crate::fragment_number::FragmentNumber;
-use crate::memory::{StreamMemory, VideoMemory};
 use crate::store::{FragmentStore, Indexed};
 use crate::time_blocks::TimeBlocks;
 
@@ -18,21 +17,15 @@ use crate::time_blocks::TimeBlocks;
 const FAILURE_PAUSE: Duration = Duration::from_secs(1);
 
 /// The states of the video streams that were used since the start of the process.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct StreamStates {
     states: Mutex<HashMap<StreamUid, Arc<StreamState>>>,
-    memory: VideoMemory,
 }
 
 impl StreamStates {
-    pub(crate) fn new(memory: VideoMemory) -> StreamStates {
-        StreamStates { states: Mutex::default(), memory }
-    }
-
     pub(crate) fn get(&self, stream: StreamUid) -> Arc<StreamState> {
         let mut states = self.states.lock().unwrap_or_else(PoisonError::into_inner);
         let new = || StreamState {
-            memory: self.memory.new_share(),
             time_blocks: Arc::default(),
             last_millis: Mutex::default(),
             last: tokio::sync::Mutex::default(),
@@ -49,7 +42,6 @@ impl StreamStates {
 
 #[derive(Debug)]
 pub(crate) struct StreamState {
-    pub(crate) memory: StreamMemory,
     pub(crate) time_blocks: Arc<Mutex<TimeBlocks>>,
     /// The time in the latest fragment number.
     last_millis: Mutex<u64>,

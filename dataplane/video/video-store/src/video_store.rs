@@ -9,7 +9,7 @@ use resource_catalog::{VideoCatalog, VideoStream};
 use shard::Shards;
 
 use crate::buckets::Buckets;
-use crate::memory::VideoMemory;
+use crate::image_turns::ImageTurns;
 use crate::metrics::Metrics;
 use crate::store::{FragmentStore, INDEX_SHARD, MEDIA_SHARD};
 use crate::stream_state::StreamStates;
@@ -29,7 +29,7 @@ pub struct VideoStoreOptions {
     pub buckets: Arc<Buckets>,
     pub clock: Arc<dyn Clock>,
     pub random: fn() -> u64,
-    pub memory: VideoMemory,
+    pub image_turns: ImageTurns,
     pub metrics: Metrics,
 }
 
@@ -48,7 +48,7 @@ pub struct NotReady;
 impl VideoStore {
     #[must_use]
     pub fn new(options: VideoStoreOptions) -> VideoStore {
-        let states = Arc::new(StreamStates::new(options.memory.clone()));
+        let states = Arc::default();
         VideoStore { options: Arc::new(options), states }
     }
 
@@ -75,7 +75,6 @@ impl VideoStore {
             media: handle(MEDIA_SHARD)?,
             index: handle(INDEX_SHARD)?,
             bucket: WarmBucket::of(stream, &self.options.buckets),
-            memory: state.memory.clone(),
             time_blocks: Arc::clone(&state.time_blocks),
         })
     }

@@ -220,7 +220,7 @@ impl Fixture {
             caller,
             body,
             invocation: None,
-            page_memory: None,
+            memory: None,
         };
         match aws_service::call(&self.service, request).await {
             Ok(Reply::Body(reply)) => Ok(serde_json::from_slice(&reply).unwrap()),

@@ -220,7 +220,8 @@ impl Proxy {
     /// Sends a call, and repeats it while the node has not opened the shard yet, or has begun to replicate it. Reads do not
     /// wait for a node that starts, for the reason given at [`Peer::call`].
     async fn call_until(&self, call: Call, deadline: Instant) -> Result<Reply, PeerError> {
-        let is_read = matches!(call, Call::Read(_) | Call::Prefetch { .. });
+        let is_read =
+            matches!(call, Call::Read(_) | Call::Prefetch { .. } | Call::GetTailBytes { .. });
         let last_attempt = deadline - REPLY_TIME_MIN;
         let slot = tokio::time::timeout_at(last_attempt, self.call_slots.acquire()).await;
         let last_attempt =
@@ -357,7 +358,16 @@ impl Proxy {
                     other => Err(convert::read_error(other)),
                 });
             }
-            Read::IsInTail { reply, .. } => drop(reply.send(Ok(false))),
+            Read::TailBytes { from, reply } => {
+                let _ = reply.send(
+                    match self.call(Call::GetTailBytes { shard: self.shard, from }).await {
+                        Ok(Reply::TailBytes(bytes)) => Ok(bytes.and_then(|it| it.try_into().ok())),
+                        // The pod may run a version without this call. Any other failure shows in the read.
+                        Ok(Reply::Refused(Refusal::Failed(_))) => Ok(None),
+                        other => Err(convert::read_error(other)),
+                    },
+                );
+            }
             Read::Prefetch { from, reply } => {
                 let _ =
                     reply.send(match self.call(Call::Prefetch { shard: self.shard, from }).await {

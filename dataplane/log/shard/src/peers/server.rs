@@ -2,9 +2,11 @@
 //! complete.
 
 use std::io;
+use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
 use std::time::Duration;
 
+use admission::{Budget, Client};
 use bytes::{Bytes, BytesMut};
 use model::{Passed, ShardLoad};
 use peer::{Connection, OpenConnection, Pending, WRITE_BYTES, invalid_data, next_frame};
@@ -62,12 +64,13 @@ pub trait Host: Send + Sync + 'static {
 #[derive(Clone)]
 pub struct ServeOptions {
     host: Arc<dyn Host>,
-    /// One permit for each KiB of calls in progress.
+    /// One permit for each KiB of large calls in progress. A connection waits with one call, and frees none at its own pace.
     call_memory: Arc<Semaphore>,
-    /// One permit for each KiB of replies that have not been written.
-    reply_memory: Arc<Semaphore>,
-    /// The size of each of the two budgets.
     kib_max: usize,
+    /// For records, from their read until they are written.
+    reply_memory: Budget,
+    /// The name and the address of the caller.
+    caller: (&'static str, IpAddr),
     /// True when callers may create, close and delete shards.
     may_manage: bool,
 }
@@ -76,16 +79,26 @@ impl ServeOptions {
     /// Creates the options for serving the shards of `host`. Calls and replies may each use `bytes_max` of
     /// memory. A larger one runs alone.
     #[must_use]
-    pub fn new(host: Arc<dyn Host>, bytes_max: usize) -> ServeOptions {
+    pub fn new(
+        host: Arc<dyn Host>,
+        bytes_max: usize,
+        metrics: &admission::Metrics,
+    ) -> ServeOptions {
         let kib_max = bytes_max.div_ceil(1024).max(1);
-        let memory = || Arc::new(Semaphore::new(kib_max));
         ServeOptions {
             host,
-            call_memory: memory(),
-            reply_memory: memory(),
+            call_memory: Arc::new(Semaphore::new(kib_max)),
             kib_max,
+            reply_memory: Budget::new("replies", bytes_max, metrics),
+            caller: ("Leat", Ipv4Addr::LOCALHOST.into()),
             may_manage: true,
         }
+    }
+
+    /// Names the caller, for its share of the memory and for the log.
+    #[must_use]
+    pub fn for_caller(&self, name: &'static str, address: IpAddr) -> ServeOptions {
+        ServeOptions { caller: (name, address), ..self.clone() }
     }
 
     /// Restricts the callers to reading, writing and storing checkpoints.
@@ -93,10 +106,17 @@ impl ServeOptions {
     pub fn for_readers(self) -> ServeOptions {
         ServeOptions { may_manage: false, ..self }
     }
+
+    async fn reserve(&self, call_bytes: usize) -> OwnedSemaphorePermit {
+        let kib = u32::try_from(call_bytes.div_ceil(1024).min(self.kib_max));
+        let permits =
+            Arc::clone(&self.call_memory).acquire_many_owned(kib.expect("frames are bounded"));
+        permits.await.expect("the budget is never closed")
+    }
 }
 
 /// A reply's frame, with its part of the memory budget.
-type Outgoing = (Bytes, Option<OwnedSemaphorePermit>);
+type Outgoing = (Bytes, Option<admission::Claim>);
 
 #[derive(Clone)]
 struct Replies {
@@ -106,8 +126,10 @@ struct Replies {
 
 impl Replies {
     /// Returns false if the connection has ended.
-    async fn send(&self, id: u64, reply: Reply, memory: Option<OwnedSemaphorePermit>) -> bool {
-        self.frames.send((reply.in_version(self.version).encode(id), memory)).await.is_ok()
+    async fn send(&self, id: u64, reply: Reply, mut memory: Option<admission::Claim>) -> bool {
+        let frame = reply.in_version(self.version).encode(id);
+        memory.iter_mut().for_each(|claim| claim.settle(frame.len()));
+        self.frames.send((frame, memory)).await.is_ok()
     }
 }
 
@@ -122,17 +144,22 @@ pub async fn serve(options: ServeOptions, connection: Box<dyn Connection>) -> io
     let replies = Replies { frames, version };
     let (appends, answer_appends) = Appends::new(replies.clone());
     let (calls, follows) = (JoinSet::new(), JoinSet::new());
-    let mut served = Served { options, replies, appends, calls, follows };
+    let (admitted, user) = (admission::Connection::new(options.caller.1), options.caller.0.into());
+    let client =
+        Arc::new(Client { namespace: String::new(), user, connection: Arc::clone(&admitted) });
+    let mut served = Served { options, client, replies, appends, calls, follows };
     // Calls in progress are dropped with the connection, because their replies cannot be sent.
     tokio::select! {
         ended = served.take_calls(&mut input, buffer) => ended,
         () = answer_appends => Ok(()),
         ended = write_replies(output, outgoing) => ended,
+        () = admitted.closing() => Err(io::Error::other("others need the memory of its replies")),
     }
 }
 
 struct Served {
     options: ServeOptions,
+    client: Arc<Client>,
     replies: Replies,
     appends: Appends,
     calls: JoinSet<()>,
@@ -158,8 +185,7 @@ impl Served {
                 self.follows.spawn(reports.send(self.options.host.shard(shard)));
                 continue;
             }
-            let memory =
-                reserve(&self.options.call_memory, call_bytes(&call), self.options.kib_max).await;
+            let memory = self.options.reserve(call_bytes(&call)).await;
             if let Call::Append { shard, record_count, records, deduplication } = call {
                 let shard = self.options.host.shard(shard);
                 let begin = || appends::begin(shard, record_count, &records, deduplication);
@@ -171,8 +197,9 @@ impl Served {
             }
             while self.calls.try_join_next().is_some() {}
             let (options, replies) = (self.options.clone(), self.replies.clone());
+            let client = Arc::clone(&self.client);
             self.calls.spawn(async move {
-                let (reply, allowed) = execute(&options, call).await;
+                let (reply, allowed) = execute(&options, &client, call).await;
                 drop(memory);
                 replies.send(id, reply, allowed).await;
             });
@@ -185,17 +212,17 @@ fn call_bytes(call: &Call) -> usize {
     match call {
         Call::Append { records, .. } => records.len(),
         Call::SetSourcePosition { position, .. } => position.len(),
-        _ => 1024,
+        // Their number is limited, and they must not queue behind appends.
+        _ => 0,
     }
 }
 
-async fn reserve(memory: &Arc<Semaphore>, bytes: usize, kib_max: usize) -> OwnedSemaphorePermit {
-    let kib = u32::try_from(bytes.div_ceil(1024).min(kib_max)).expect("frames are bounded");
-    Arc::clone(memory).acquire_many_owned(kib).await.expect("the budget is never closed")
-}
-
 /// Executes one call. The reply holds its part of the memory budget until it is written.
-async fn execute(options: &ServeOptions, call: Call) -> (Reply, Option<OwnedSemaphorePermit>) {
+async fn execute(
+    options: &ServeOptions,
+    client: &Arc<Client>,
+    call: Call,
+) -> (Reply, Option<admission::Claim>) {
     let refused = |refusal| (Reply::Refused(refusal), None);
     let host = &options.host;
     let with = |shard: ShardRef| host.shard(shard).ok_or(Refusal::NotHere);
@@ -250,7 +277,7 @@ async fn execute(options: &ServeOptions, call: Call) -> (Reply, Option<OwnedSema
         Call::Remove(shard) => done(host.remove(shard).await),
         Call::Read(read) => match with(read.shard) {
             Err(refusal) => refused(refusal),
-            Ok(handle) => read_records(options, &handle, &read).await,
+            Ok(handle) => read_records(&options.reply_memory, client, &handle, &read).await,
         },
         Call::OffsetAt { shard, timestamp } => match with(shard) {
             Err(refusal) => refused(refusal),
@@ -263,6 +290,13 @@ async fn execute(options: &ServeOptions, call: Call) -> (Reply, Option<OwnedSema
         Call::Prefetch { shard, from } => match with(shard) {
             Err(refusal) => refused(refusal),
             Ok(handle) => done(handle.prefetch(from).await.map_err(convert::refusal_of_read)),
+        },
+        Call::GetTailBytes { shard, from } => match with(shard) {
+            Err(refusal) => refused(refusal),
+            Ok(handle) => match handle.tail_bytes(from).await {
+                Ok(bytes) => (Reply::TailBytes(bytes.map(|it| it as u64)), None),
+                Err(error) => refused(convert::refusal_of_read(error)),
+            },
         },
         Call::GetTierStatus(shard) => match with(shard) {
             Err(refusal) => refused(refusal),
@@ -356,19 +390,24 @@ fn log_info(handle: &ShardHandle) -> Result<LogInfo, Refusal> {
 }
 
 async fn read_records(
-    options: &ServeOptions,
+    memory: &Budget,
+    client: &Arc<Client>,
     handle: &ShardHandle,
     read: &wire::Read,
-) -> (Reply, Option<OwnedSemaphorePermit>) {
+) -> (Reply, Option<admission::Claim>) {
     if let Err(error) = handle.prefetch(read.from).await {
         return (Reply::Refused(convert::refusal_of_read(error)), None);
     }
     // A reply may exceed its limit by one record, and batches are sent as a whole.
     let most = (read.bytes_max as usize).saturating_mul(2).clamp(1 << 20, FRAME_BYTES_MAX);
-    let allowed = reserve(&options.reply_memory, most, options.kib_max).await;
+    let (allowed, bytes_max) = match handle.reserve_read(read.from, (most, 1), memory, client).await
+    {
+        Ok(reserved) => reserved,
+        Err(error) => return (Reply::Refused(convert::refusal_of_read(error)), None),
+    };
     let request = ReadRequest {
         from: read.from,
-        bytes_max: read.bytes_max as usize,
+        bytes_max: bytes_max.min(read.bytes_max as usize),
         records_max: read.records_max as usize,
         wait: Duration::ZERO,
         charged: read.is_charged,
@@ -396,8 +435,16 @@ async fn write_replies(
     let mut ready = Vec::new();
     while 0 < outgoing.recv_many(&mut ready, REPLIES_MAX).await {
         for (frame, allowed) in ready.drain(..) {
-            output.write_all(&frame).await?;
-            drop(allowed);
+            let mut rest = &frame[..];
+            // From here on, the caller must make progress to keep the memory.
+            allowed.iter().for_each(|claim| claim.moved(0));
+            while !rest.is_empty() {
+                let written = output.write_buf(&mut rest).await?;
+                allowed.iter().for_each(|claim| claim.moved(written));
+                if written == 0 {
+                    return Err(io::ErrorKind::WriteZero.into());
+                }
+            }
         }
         output.flush().await?;
     }

@@ -23,6 +23,7 @@ use wire::{Call, Refusal, Reply, ShardRef};
 
 mod appends;
 mod deadlines;
+mod stalls;
 
 const SHARD: ShardRef = ShardRef { stream: 7, shard: ShardId(3) };
 const OTHER: ShardRef = ShardRef { stream: 7, shard: ShardId(4) };
@@ -131,7 +132,11 @@ impl Node {
         };
         let mode = OpenMode::Create(LogId(1));
         let local = engine.open(directory.path().join("shard"), mode, shard).await.unwrap();
-        let options = ServeOptions::new(Arc::new(OneShard(local.clone(), Mutex::default())), 0);
+        let options = ServeOptions::new(
+            Arc::new(OneShard(local.clone(), Mutex::default())),
+            0,
+            &Default::default(),
+        );
         let connections =
             Arc::new(Connections { options, served: Mutex::default(), refusals: 0.into() });
         Node { engine, local, connections, _directory: directory }

@@ -51,7 +51,7 @@ async fn send(
         caller: &caller,
         body: &body.to_owned().into(),
         invocation: None,
-        page_memory: None,
+        memory: None,
     };
     let (status, body) = match aws_service::call(things, request).await {
         Ok(Reply::Body(body)) => (200, body),

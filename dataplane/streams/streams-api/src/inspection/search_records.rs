@@ -23,17 +23,13 @@ use crate::shapes::Record;
 use crate::target::{Call, StreamTarget};
 
 const READ_BYTES_MAX: usize = 4 << 20;
-/// The records of a read in Base64. Only a single larger record exceeds it.
-pub(super) const REPLY_BYTES: usize = 2 * READ_BYTES_MAX;
 
 /// The searches of a process. Others are refused, because they would hold the memory for responses while they wait.
 static SEARCHES: Semaphore = Semaphore::const_new(4);
 
 pub(super) struct SearchedRecords(ReadRecords, Found);
 
-pub(super) fn check<'a>(
-    call: &Call<'a>,
-) -> Result<(StreamTarget, (GetRecords<'a>, Conditions)), ApiError> {
+pub(super) fn check(call: &Call<'_>) -> Result<(StreamTarget, (GetRecords, Conditions)), ApiError> {
     let conditions: Conditions = call.decode()?;
     let mut checks = Violations::new();
     checks.length("partitionKey", conditions.partition_key.as_deref(), 1..=256);
@@ -44,26 +40,20 @@ pub(super) fn check<'a>(
     Ok((target, (request, conditions)))
 }
 
-pub(super) async fn prefetch(
-    service: &StreamsService,
-    stream: &Arc<Stream>,
-    (request, _): &(GetRecords<'_>, Conditions),
-) -> Result<(), ApiError> {
-    get_records::prefetch(service, stream, request).await
-}
-
 pub(super) async fn run(
     service: &StreamsService,
     stream: Arc<Stream>,
-    (GetRecords { iterator, limit, .. }, conditions): (GetRecords<'_>, Conditions),
+    (GetRecords { iterator, limit, memory, .. }, conditions): (GetRecords, Conditions),
 ) -> Result<SearchedRecords, ApiError> {
     let (stream, shard) = get_records::find_shard(service, stream, &iterator)?;
     let limit = limit.and_then(|limit| usize::try_from(limit).ok());
     let limit = limit.unwrap_or(limits::GET_RECORDS_MAX);
     let has_conditions = conditions != Conditions::default();
+    let (claim, reserved) =
+        get_records::reserve(service, (&stream, &shard), iterator.offset, &memory).await?;
     let request = ReadRequest {
         from: iterator.offset,
-        bytes_max: READ_BYTES_MAX,
+        bytes_max: READ_BYTES_MAX.min(reserved),
         records_max: if has_conditions { limits::GET_RECORDS_MAX } else { limit },
         wait: Duration::ZERO,
         charged: false,
@@ -81,7 +71,7 @@ pub(super) async fn run(
     });
     let found = searching.await.map_err(|error| internal(&error))??;
     Ok(SearchedRecords(
-        ReadRecords::new(service, &stream, shard, iterator, read, found.last),
+        ReadRecords::new(service, &stream, shard, iterator, (read, claim), found.last),
         found,
     ))
 }

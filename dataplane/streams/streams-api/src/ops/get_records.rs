@@ -3,9 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use admission::Claim;
 use aws_protocol::validate::Violations;
 use aws_protocol::{ApiError, Encoding, ErrorCode};
-use aws_service::{IntoReply, PageMemory, Permission, Reply, invalid_argument};
+use aws_service::{IntoReply, Permission, Reply, ReplyMemory, invalid_argument};
 use catalog::{ShardMetric, Stream};
 use model::{Offset, Shard, ShardState, UnixMillis, limits};
 use serde::Deserialize;
@@ -18,6 +19,11 @@ use crate::service::StreamsService;
 use crate::shapes::ChildShard;
 use crate::target::{Call, StreamTarget};
 use crate::token;
+
+/// The most that a read returns: 10 MiB of records, with their framing.
+const READ_BYTES_MAX: usize = 11 << 20;
+/// With pages of this size, a consumer reads as fast as with larger ones.
+const AMPLE_PAGE_BYTES: usize = 4 << 20;
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
@@ -36,20 +42,21 @@ pub(crate) struct ReadRecords {
     pub(crate) next_shard_iterator: Option<String>,
     pub(crate) millis_behind_latest: u64,
     child_shards: Vec<ChildShard>,
+    _memory: Claim,
 }
 
 /// A valid request.
-pub(crate) struct GetRecords<'a> {
+pub(crate) struct GetRecords {
     pub(crate) iterator: token::ShardIterator,
     pub(crate) limit: Option<i64>,
     dry_run: Option<bool>,
-    memory: Option<&'a dyn PageMemory>,
+    pub(crate) memory: ReplyMemory,
 }
 
 pub(crate) const PERMISSION: Permission =
     Permission::new("get").on("records").open_to_other_accounts();
 
-pub(crate) fn check<'a>(call: &Call<'a>) -> Result<(StreamTarget, GetRecords<'a>), ApiError> {
+pub(crate) fn check(call: &Call<'_>) -> Result<(StreamTarget, GetRecords), ApiError> {
     let mut checks = Violations::new();
     let request: Request = call.decode()?;
     let text = checks.required("shardIterator", request.shard_iterator.as_deref());
@@ -66,43 +73,39 @@ pub(crate) fn check<'a>(call: &Call<'a>) -> Result<(StreamTarget, GetRecords<'a>
     }
     let target = StreamTarget::with_shard(call, iterator.stream.clone(), iterator.shard);
     let Request { limit, dry_run, .. } = request;
-    Ok((target, GetRecords { iterator, limit, dry_run, memory: call.page_memory() }))
+    Ok((target, GetRecords { iterator, limit, dry_run, memory: call.memory(|it| &it.pages) }))
 }
 
-/// Waits for records in a bucket before the call has its memory, of which there is enough for only a few calls.
-pub(crate) async fn prefetch(
+/// Waits for the memory of a read, and returns it with the limit for that read.
+pub(crate) async fn reserve(
     service: &StreamsService,
-    stream: &Arc<Stream>,
-    GetRecords { iterator, memory, .. }: &GetRecords<'_>,
-) -> Result<(), ApiError> {
-    let (stream, shard) = find_shard(service, Arc::clone(stream), iterator)?;
-    let handle = service.handle(&stream, &shard)?;
-    if let Some(memory) = memory.filter(|it| it.has_queue())
-        && handle.is_in_tail(iterator.offset).await
-    {
-        memory.reads_from_memory();
-        return Ok(());
-    }
-    match handle.prefetch(iterator.offset).await {
-        Err(ReadError::Unavailable(why)) => Err(errors::unavailable(shard.id, &why)),
-        _ => Ok(()),
-    }
+    (stream, shard): (&Stream, &Shard),
+    from: Offset,
+    ReplyMemory { budgets, client }: &ReplyMemory,
+) -> Result<(Claim, usize), ApiError> {
+    let handle = service.handle(stream, shard)?;
+    let reserved = async {
+        // There is memory for only a few large reads, so they must not hold it while they wait for a bucket.
+        handle.prefetch(from).await?;
+        handle.reserve_read(from, (READ_BYTES_MAX, 1), &budgets.reading, client).await
+    };
+    reserved.await.map_err(|error| read_error(service, stream, shard, error))
 }
 
 pub(crate) async fn run(
     service: &StreamsService,
     stream: Arc<Stream>,
-    GetRecords { iterator, limit, dry_run, memory }: GetRecords<'_>,
+    GetRecords { iterator, limit, dry_run, memory }: GetRecords,
 ) -> Result<ReadRecords, ApiError> {
     let (stream, shard) = find_shard(service, stream, &iterator)?;
     check_dry_run("GetRecords", dry_run)?;
     let limit = limit.and_then(|limit| usize::try_from(limit).ok());
     let limit = limit.unwrap_or(limits::GET_RECORDS_MAX);
-    let (records_max, bytes_max) =
-        RecordPage::limits(memory.map_or(usize::MAX, PageMemory::bytes_max), limit);
+    let (claim, reserved) = reserve(service, (&stream, &shard), iterator.offset, &memory).await?;
+    let (records_max, bytes_max) = RecordPage::limits(memory.page_bytes(), limit);
     let request = ReadRequest {
         from: iterator.offset,
-        bytes_max: bytes_max.min(limits::GET_RECORDS_BYTES_MAX),
+        bytes_max: bytes_max.min(reserved).min(limits::GET_RECORDS_BYTES_MAX),
         records_max,
         wait: Duration::ZERO,
         charged: true,
@@ -116,8 +119,8 @@ pub(crate) async fn run(
         last = Some((record.offset, timestamp));
     }
     let has_more = last.is_some_and(|(offset, _)| offset.advance(1) < read.progress.commit_end);
-    if let Some(memory) = memory.filter(|_| has_more && count < limit) {
-        memory.page_is_full();
+    if has_more && count < limit {
+        memory.budgets.unsent.improve_offer(AMPLE_PAGE_BYTES);
     }
     let metrics = &service.options.metrics;
     metrics.count_get_records(&stream.name, count, bytes);
@@ -125,7 +128,7 @@ pub(crate) async fn run(
     metrics.count_shard_metric(&stream, shard.id, ShardMetric::OutgoingRecords, count as u64);
     let age = last.map_or(Duration::ZERO, |(_, timestamp)| service.now().since(timestamp));
     metrics.set_shard_age(&stream, shard.id, age);
-    Ok(ReadRecords::new(service, &stream, shard, iterator, read, last))
+    Ok(ReadRecords::new(service, &stream, shard, iterator, (read, claim), last))
 }
 
 /// The shard that an iterator belongs to.
@@ -203,7 +206,16 @@ pub(crate) async fn read(
     request: ReadRequest,
 ) -> Result<ReadReply, ApiError> {
     let handle = service.handle(stream, shard)?;
-    handle.read(request).await.map_err(|error| match error {
+    handle.read(request).await.map_err(|error| read_error(service, stream, shard, error))
+}
+
+fn read_error(
+    service: &StreamsService,
+    stream: &Stream,
+    shard: &Shard,
+    error: ReadError,
+) -> ApiError {
+    match error {
         ReadError::Throttled(_) => {
             service.options.metrics.count_throttled_read(&stream.name);
             let metric = ShardMetric::ReadProvisionedThroughputExceeded;
@@ -212,7 +224,7 @@ pub(crate) async fn read(
         }
         ReadError::NoKey(_) => errors::key_error(&error),
         ReadError::Unavailable(why) => errors::unavailable(shard.id, &why),
-    })
+    }
 }
 
 impl ReadRecords {
@@ -222,7 +234,7 @@ impl ReadRecords {
         stream: &Stream,
         shard: Shard,
         iterator: token::ShardIterator,
-        read: ReadReply,
+        (read, memory): (ReadReply, Claim),
         last: Option<(Offset, UnixMillis)>,
     ) -> ReadRecords {
         let next = last.map_or(read.from(), |(offset, _)| offset.advance(1));
@@ -244,6 +256,7 @@ impl ReadRecords {
             child_shards: children.map(ChildShard::of).collect(),
             read,
             shard,
+            _memory: memory,
         }
     }
 }

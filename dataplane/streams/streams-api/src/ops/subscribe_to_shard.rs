@@ -3,7 +3,7 @@
 use auth::Caller;
 use aws_protocol::validate::Violations;
 use aws_protocol::{ApiError, Encoding, ErrorCode, Timestamp};
-use aws_service::{IntoReply, Permission, Reply, invalid_argument};
+use aws_service::{IntoReply, Permission, Reply, ReplyMemory, invalid_argument};
 use serde::Deserialize;
 
 use crate::errors::check_dry_run;
@@ -40,12 +40,14 @@ pub(crate) struct Subscribe {
     consumer: ConsumerId,
     request: Request,
     checked: ParsedPosition,
+    memory: ReplyMemory,
 }
 
 /// An accepted subscription. Converting it to a response starts the events.
 pub(crate) struct Subscribed {
     service: StreamsService,
     start: SubscriptionStart,
+    memory: ReplyMemory,
 }
 
 pub(crate) const PERMISSION: Permission =
@@ -77,13 +79,14 @@ pub(crate) fn check(call: &Call<'_>) -> Result<(ConsumerTarget, Subscribe), ApiE
     let required = || invalid_argument("ConsumerARN and StartingPosition are required.");
     let (consumer, checked) = consumer.zip(checked).ok_or_else(required)?;
     let target = ConsumerTarget::new(call.service, consumer.clone());
-    Ok((target, Subscribe { caller: call.caller().clone(), consumer, request, checked }))
+    let (caller, memory) = (call.caller().clone(), call.memory(|it| &it.events));
+    Ok((target, Subscribe { caller, consumer, request, checked, memory }))
 }
 
 pub(crate) async fn run(
     service: &StreamsService,
     found: FoundConsumer,
-    Subscribe { caller, consumer, request, checked }: Subscribe,
+    Subscribe { caller, consumer, request, checked, memory }: Subscribe,
 ) -> Result<Subscribed, ApiError> {
     let stream = service.check_serving(found.stream)?;
     let shard = parse_shard_id(request.shard_id.as_deref(), &stream.name, service.identity())?;
@@ -118,11 +121,11 @@ pub(crate) async fn run(
         from,
         registration,
     };
-    Ok(Subscribed { service: service.clone(), start })
+    Ok(Subscribed { service: service.clone(), start, memory })
 }
 
 impl IntoReply for Subscribed {
     fn into_reply(self, encoding: Encoding) -> Reply {
-        Reply::Events(events(&self.service, encoding, self.start))
+        Reply::Events(events(&self.service, encoding, self.start, self.memory))
     }
 }

@@ -19,7 +19,7 @@ async fn inspect(fixture: &Fixture, operation: &str, body: Value) -> Result<Valu
         caller: &caller,
         body,
         invocation: None,
-        page_memory: None,
+        memory: None,
     };
     let service = InspectionService::new(fixture.service.clone(), |_, _, _| Ok(Default::default()));
     match aws_service::call(&service, request).await {

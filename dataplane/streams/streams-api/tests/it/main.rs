@@ -77,7 +77,6 @@ impl Fixture {
             random: || 7,
             keys: Arc::new(MasterKeys::parse(&MasterKeys::new_file()).unwrap()),
             metrics: Metrics::register(&mut Registry::default()),
-            event_bytes_max: 0,
             authorizer,
             load_counters: LoadCounters::default(),
             subscribers: Default::default(),
@@ -138,7 +137,7 @@ impl Fixture {
             caller: &caller,
             body,
             invocation: None,
-            page_memory: None,
+            memory: None,
         };
         aws_service::call(&self.service, request).await
     }

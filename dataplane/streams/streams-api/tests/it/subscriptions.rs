@@ -65,6 +65,22 @@ async fn next(events: &mut EventStream) -> Option<Bytes> {
     next.await.expect("an event comes in time")
 }
 
+/// Gives the task of the subscription a turn to end.
+async fn disconnect(events: EventStream) {
+    drop(events);
+    tokio::task::yield_now().await;
+}
+
+/// The pieces of a large event. Until they are dropped, they count as not written to the socket.
+async fn next_pieces(events: &mut EventStream) -> Vec<Bytes> {
+    let mut pieces = vec![next(events).await.unwrap()];
+    let length = u32::from_be_bytes(*pieces[0].first_chunk().unwrap()) as usize;
+    while pieces.iter().map(Bytes::len).sum::<usize>() < length {
+        pieces.push(next(events).await.unwrap());
+    }
+    pieces
+}
+
 fn has(event: &Bytes, text: &str) -> bool {
     event.windows(text.len()).any(|window| window == text.as_bytes())
 }
@@ -94,7 +110,7 @@ async fn a_renewed_subscription_receives_no_record_twice() {
     let mut events = running.subscribe(json!({"Type": "TRIM_HORIZON"})).await;
     next(&mut events).await.unwrap();
     let first = next(&mut events).await.unwrap();
-    drop(events);
+    disconnect(events).await;
     assert!(has(&first, "AAAA"));
     let text = String::from_utf8_lossy(&first);
     let (_, number) = text.split_once(r#""ContinuationSequenceNumber":""#).unwrap();
@@ -106,6 +122,7 @@ async fn a_renewed_subscription_receives_no_record_twice() {
         next(&mut events).await.unwrap();
         let event = next(&mut events).await.unwrap();
         assert!(has(&event, "BBBB") && !has(&event, "AAAA"), "{position}: {event:?}");
+        disconnect(events).await;
     }
     running.engine.shutdown().await;
 }
@@ -145,13 +162,16 @@ async fn a_lagging_subscription_can_be_replaced_and_stopped_at_once() {
         }
         let mut first = running.subscribe(json!({"Type": "TRIM_HORIZON"})).await;
         next(&mut first).await.unwrap();
-        assert!(has(&next(&mut first).await.unwrap(), "AAAA"));
+        let unwritten = next_pieces(&mut first).await;
+        assert!(has(&unwritten[0], "AAAA"));
         if is_stopped {
             running.fixture.service.stop();
+            drop(unwritten);
             assert_eq!(next(&mut first).await, None);
         } else {
             tokio::time::sleep(Duration::from_millis(5_100)).await;
             let _second = running.subscribe(json!({"Type": "TRIM_HORIZON"})).await;
+            drop(unwritten);
             let event = next(&mut first).await.unwrap();
             assert!(has(&event, "ResourceInUseException"), "{event:?}");
             assert_eq!(next(&mut first).await, None);

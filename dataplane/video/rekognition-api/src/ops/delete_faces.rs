@@ -38,8 +38,9 @@ pub(super) async fn run(
         .into_iter()
         .map(|(face, _)| face.id)
         .collect();
-    let delete = |mut faces: StoredFaces| {
-        faces.gallery.faces.retain(|(face, _)| !ids.contains(&face.id));
+    let deleted = ids.clone();
+    let delete = move |mut faces: StoredFaces| {
+        faces.gallery.faces.retain(|(face, _)| !deleted.contains(&face.id));
         Ok(faces)
     };
     service.change_faces(&collection, delete).await?;

@@ -72,8 +72,9 @@ pub(super) async fn run(
     if !new.is_empty() {
         let known = service.faces(&collection)?;
         new.iter_mut().for_each(|it| keep_ids(it, &known));
-        let add = |faces: StoredFaces| {
-            let mut faces = faces.for_models(&analysed.models)?;
+        let (new, models) = (new.clone(), analysed.models);
+        let add = move |faces: StoredFaces| {
+            let mut faces = faces.for_models(&models)?;
             faces.gallery.faces.retain(|(old, _)| new.iter().all(|(face, _)| face.id != old.id));
             faces.gallery.faces.extend(new.iter().cloned());
             Ok(faces)

@@ -2,13 +2,14 @@
 
 use std::sync::Arc;
 
+use admission::Claim;
 use aws_protocol::shapes::{Nested, shapes};
 use aws_protocol::{ApiError, ErrorCode};
-use aws_service::{MediaReply, Permission, invalid_argument};
+use aws_service::{MediaReply, Permission, ReplyMemory, Sender, invalid_argument};
 use media::mp4::{Clip, Sample, samples};
 use media::{Codec, Fragment, Track};
 use resource_catalog::VideoStream;
-use video_store::{FragmentEntry, FragmentRange, FragmentStore, Reservation, SelectorClock};
+use video_store::{FragmentEntry, FragmentRange, FragmentStore, SelectorClock};
 
 use super::selector::FragmentSelector;
 use super::{check_request, reference};
@@ -16,7 +17,7 @@ use crate::errors::{frame_error, no_retention, read_error};
 use crate::playback::{
     GAP_MS_MIN, NO_FRAGMENTS, Renditions, next_start, order_by_producer, track_sets,
 };
-use crate::send::{Converted, Sender, respond};
+use crate::send::{Converted, bytes_to_convert, respond, send_converted, wait_to_convert};
 use crate::service::VideoService;
 use crate::target::{Call, VideoTarget};
 use crate::texts::{ARN, NAME};
@@ -35,7 +36,9 @@ shapes! {
 
 pub(crate) const PERMISSION: Permission = Permission::new("get").on("media");
 
-pub(crate) fn check(call: &Call<'_>) -> Result<(VideoTarget, FragmentRange), ApiError> {
+pub(crate) fn check(
+    call: &Call<'_>,
+) -> Result<(VideoTarget, (FragmentRange, ReplyMemory)), ApiError> {
     let request: Request = call.decode()?;
     check_request(&request)?;
     let range = request.ClipFragmentSelector.unwrap_or_default().range()?;
@@ -45,13 +48,16 @@ pub(crate) fn check(call: &Call<'_>) -> Result<(VideoTarget, FragmentRange), Api
             "TimestampRange needs an EndTimestamp, at most 24 hours after StartTimestamp.",
         ));
     }
-    Ok((reference(call, request.StreamName.as_ref(), request.StreamARN.as_ref())?, range))
+    Ok((
+        reference(call, request.StreamName.as_ref(), request.StreamARN.as_ref())?,
+        (range, call.memory(|it| &it.video)),
+    ))
 }
 
 pub(crate) async fn run(
     service: &VideoService,
     stream: Arc<VideoStream>,
-    range: FragmentRange,
+    (range, memory): (FragmentRange, ReplyMemory),
 ) -> Result<MediaReply, ApiError> {
     if stream.retention_hours() == 0 {
         return Err(no_retention());
@@ -71,7 +77,7 @@ pub(crate) async fn run(
     let mut clip = Clip::new(parts.tracks.clone());
     let mut start_ms = 0;
     for (at, entry) in parts.entries.iter().enumerate() {
-        let read = parts.read(at).await?;
+        let read = parts.read(at, memory.reserve(bytes_to_convert(entry)).await?).await?;
         for (track, (first_ms, samples)) in read.tracks.iter().enumerate() {
             clip.add(track, u64::saturating_add_signed(start_ms, *first_ms), samples);
         }
@@ -79,7 +85,7 @@ pub(crate) async fn run(
     }
     let header = clip.header();
     let length = header.len() as u64 + clip.frame_bytes();
-    Ok(respond(&parts.store.memory.clone(), "video/mp4", Some(length), |sender| async move {
+    Ok(respond(memory, "video/mp4", Some(length), |sender| async move {
         parts.send(header, &sender).await
     }))
 }
@@ -144,7 +150,7 @@ struct ReadFragment {
     bytes: Vec<u8>,
     /// The samples of each track, with the time of the first one after the start of the fragment.
     tracks: Vec<(i64, Vec<Sample>)>,
-    memory: Reservation,
+    memory: Claim,
 }
 
 impl ClipFragments {
@@ -155,9 +161,8 @@ impl ClipFragments {
         (0 < distance && distance.abs_diff(entry.length_ms) < GAP_MS_MIN).then_some(distance)
     }
 
-    async fn read(&self, at: usize) -> Result<ReadFragment, ApiError> {
+    async fn read(&self, at: usize, memory: Claim) -> Result<ReadFragment, ApiError> {
         let entry = &self.entries[at];
-        let memory = self.store.memory.reserve(entry.bytes).await;
         let bytes = self.store.read_fragment(entry).await.map_err(|error| read_error(&error))?;
         let missing = || ApiError::new(ErrorCode::ResourceNotFoundException, NO_FRAGMENTS);
         let bytes = bytes.ok_or_else(missing)?;
@@ -174,17 +179,19 @@ impl ClipFragments {
 
     /// Sends the file. If it ends early, the client notices by its length.
     async fn send(&self, header: Vec<u8>, sender: &Sender) -> Result<(), ApiError> {
-        sender.put_whole(header).await;
+        sender.put(header.into()).await;
         for at in 0..self.entries.len() {
             sender.ready().await;
-            sender.send_converted(self.frames(at).await?, || self.frames(at)).await?;
+            let frames = || self.frames(at, sender);
+            send_converted(sender, frames().await?, frames).await?;
         }
         Ok(())
     }
 
     /// The frames of a fragment, one track after the other.
-    async fn frames(&self, at: usize) -> Result<Converted, ApiError> {
-        let ReadFragment { bytes, tracks, memory } = self.read(at).await?;
+    async fn frames(&self, at: usize, sender: &Sender) -> Result<Converted, ApiError> {
+        let memory = wait_to_convert(sender, &self.entries[at]).await;
+        let ReadFragment { bytes, tracks, memory } = self.read(at, memory).await?;
         let samples = tracks.iter().flat_map(|(_, samples)| samples);
         let frames: Vec<&[u8]> = samples.map(|sample| &bytes[sample.bytes.clone()]).collect();
         Ok(Converted { bytes: frames.concat(), memory })

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use aws_protocol::shapes::{Anything, Mapping, OneOf, Within, shapes};
 use aws_protocol::{ApiError, Encoding, Timestamp};
-use aws_service::{MediaReply, Permission, invalid_argument};
+use aws_service::{MediaReply, Permission, ReplyMemory, invalid_argument};
 use resource_catalog::VideoStream;
 use serde_json::json;
 use video_store::{FragmentRange, FragmentStore, Indexed, SelectorClock};
@@ -57,6 +57,7 @@ pub(crate) const PERMISSION: Permission = Permission::new("get").on("media");
 
 /// A checked request.
 pub(crate) struct Images {
+    memory: ReplyMemory,
     clock: SelectorClock,
     /// The times of this page and the following ones.
     times_ms: Vec<u64>,
@@ -91,6 +92,7 @@ pub(crate) fn check(call: &Call<'_>) -> Result<(VideoTarget, Images), ApiError> 
     Ok((
         target,
         Images {
+            memory: call.memory(|it| &it.video),
             clock: match request.ImageSelectorType.as_deref() {
                 Some("PRODUCER_TIMESTAMP") => SelectorClock::Producer,
                 _ => SelectorClock::Server,
@@ -132,11 +134,11 @@ pub(crate) async fn run(
         return Err(no_retention());
     }
     let store = service.store(&stream)?;
-    let _turn = service.options.store.options.memory.making_page().await;
+    let _turn = service.options.store.options.image_turns.making_page().await;
     let times = &request.times_ms[..request.count.min(request.times_ms.len())];
     let entries = fragments(&store, request.clock, times).await?;
     let mut images = Vec::with_capacity(times.len());
-    let mut maker = ImageMaker::new(service, stream.uid, &store, request.settings);
+    let mut maker = ImageMaker::new(service, stream.uid, &store, &request.memory, request.settings);
     let mut bytes = 0;
     while images.len() < times.len() && bytes < PAGE_BYTES {
         let time = times[images.len()];
@@ -173,7 +175,7 @@ pub(crate) async fn run(
     }
     // So a client that does not read its images keeps no memory from the responses of other services.
     let body = output.to_string().into_bytes();
-    Ok(respond_with(&store.memory, Encoding::RestJson.content_type(), body))
+    respond_with(&request.memory, Encoding::RestJson.content_type(), body)
 }
 
 fn seconds(time_ms: u64) -> f64 {

@@ -5,14 +5,14 @@ use std::time::Duration;
 
 use aws_protocol::shapes::{Anything, Nested, OneOf, shapes};
 use aws_protocol::{ApiError, Timestamp};
-use aws_service::{MediaReply, Permission, invalid_argument};
+use aws_service::{MediaReply, Permission, ReplyMemory, Sender, invalid_argument};
 use model::Offset;
 use resource_catalog::VideoStream;
 use video_store::{FragmentStore, SelectorClock};
 
 use super::{check_request, reference};
 use crate::documents::{CONTENT_TYPE, Position, SendError, send_fragment};
-use crate::send::{Sender, respond};
+use crate::send::respond;
 use crate::service::VideoService;
 use crate::start::Start;
 use crate::target::{Call, VideoTarget};
@@ -46,7 +46,7 @@ shapes! {
 
 pub(crate) const PERMISSION: Permission = Permission::new("get").on("media");
 
-pub(crate) fn check(call: &Call<'_>) -> Result<(VideoTarget, Start), ApiError> {
+pub(crate) fn check(call: &Call<'_>) -> Result<(VideoTarget, (Start, ReplyMemory)), ApiError> {
     let request: Request = call.decode()?;
     check_request(&request)?;
     let target = reference(call, request.StreamName.as_ref(), request.StreamARN.as_ref())?;
@@ -68,18 +68,18 @@ pub(crate) fn check(call: &Call<'_>) -> Result<(VideoTarget, Start), ApiError> {
         Some("PRODUCER_TIMESTAMP") => at(SelectorClock::Producer)?,
         _ => Start::Newest,
     };
-    Ok((target, start))
+    Ok((target, (start, call.memory(|it| &it.video))))
 }
 
 pub(crate) async fn run(
     service: &VideoService,
     stream: Arc<VideoStream>,
-    start: Start,
+    (start, memory): (Start, ReplyMemory),
 ) -> Result<MediaReply, ApiError> {
     let store = service.store(&stream)?;
     let from = start.find(&store).await?;
     let (own, stopped) = (service.clone(), service.stopped());
-    Ok(respond(&store.memory.clone(), CONTENT_TYPE, None, |sender| async move {
+    Ok(respond(memory, CONTENT_TYPE, None, |sender| async move {
         tokio::select! {
             () = send_from(&own, &store, from, &sender) => {}
             () = stopped => {}

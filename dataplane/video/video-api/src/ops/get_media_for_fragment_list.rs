@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Counted, shapes};
-use aws_service::{MediaReply, Permission, invalid_argument};
+use aws_service::{MediaReply, Permission, ReplyMemory, invalid_argument};
 use media::document;
 use resource_catalog::VideoStream;
 use video_store::FragmentNumber;
@@ -29,17 +29,19 @@ shapes! {
 
 pub(crate) const PERMISSION: Permission = Permission::new("get").on("media");
 
-pub(crate) fn check(call: &Call<'_>) -> Result<(VideoTarget, Vec<String>), ApiError> {
+pub(crate) fn check(
+    call: &Call<'_>,
+) -> Result<(VideoTarget, (Vec<String>, ReplyMemory)), ApiError> {
     let request: Request = call.decode()?;
     check_request(&request)?;
     let target = reference(call, request.StreamName.as_ref(), request.StreamARN.as_ref())?;
-    Ok((target, request.Fragments.unwrap_or_default()))
+    Ok((target, (request.Fragments.unwrap_or_default(), call.memory(|it| &it.video))))
 }
 
 pub(crate) async fn run(
     service: &VideoService,
     stream: Arc<VideoStream>,
-    fragments: Vec<String>,
+    (fragments, memory): (Vec<String>, ReplyMemory),
 ) -> Result<MediaReply, ApiError> {
     if stream.retention_hours() == 0 {
         return Err(no_retention());
@@ -53,7 +55,7 @@ pub(crate) async fn run(
     let numbers = numbers.collect::<Result<Vec<_>, _>>()?;
     let store = service.store(&stream)?;
     let stopped = service.stopped();
-    Ok(respond(&store.memory.clone(), CONTENT_TYPE, None, |sender| async move {
+    Ok(respond(memory, CONTENT_TYPE, None, |sender| async move {
         let sending = async {
             for number in numbers {
                 let found = store.find(number).await;

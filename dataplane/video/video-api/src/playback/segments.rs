@@ -1,5 +1,6 @@
 //! The segments of players: fragments as MP4 or MPEG-TS, and their parts for low latency.
 
+use admission::Claim;
 use aws_service::MediaReply;
 use media::{Fragment, mp4, mpeg_ts};
 use model::Offset;
@@ -7,7 +8,7 @@ use video_store::{FragmentEntry, FragmentNumber, Indexed, PartialSegment};
 
 use super::{EXPIRED, GAP_MS_MIN, MP4, PlayError, Player, Renditions, next_start};
 use crate::errors::frame_error;
-use crate::send::{Converted, respond};
+use crate::send::{Converted, bytes_to_convert, respond, send_converted, wait_to_convert};
 
 const TRANSPORT_STREAM: &str = "video/MP2T";
 
@@ -82,17 +83,20 @@ impl Player {
     }
 
     async fn send(self, segment: Segment) -> Result<MediaReply, PlayError> {
-        let converted = self.convert(&segment).await?;
+        let memory = self.memory.reserve(bytes_to_convert(&segment.entry)).await?;
+        let converted = self.convert(&segment, memory).await?;
         let content_type = if segment.mp4.is_some() { MP4 } else { TRANSPORT_STREAM };
-        let (memory, length) = (self.store.memory.clone(), converted.bytes.len() as u64);
-        Ok(respond(&memory, content_type, Some(length), |sender| async move {
-            sender.send_converted(converted, || self.convert(&segment)).await
+        let (memory, length) = (self.memory.clone(), converted.bytes.len() as u64);
+        Ok(respond(memory, content_type, Some(length), |sender| async move {
+            let again = || async {
+                self.convert(&segment, wait_to_convert(&sender, &segment.entry).await).await
+            };
+            send_converted(&sender, converted, again).await
         }))
     }
 
-    async fn convert(&self, segment: &Segment) -> Result<Converted, PlayError> {
+    async fn convert(&self, segment: &Segment, memory: Claim) -> Result<Converted, PlayError> {
         let entry = &segment.entry;
-        let memory = self.store.memory.reserve(entry.bytes).await;
         let stored = self.read(segment).await?.ok_or_else(missing)?;
         let fragment = Fragment::parse(&stored).map_err(frame_error)?;
         let start_ms = self.parameters.start_ms.unwrap_or(entry.producer_ms);

@@ -3,6 +3,7 @@
 use std::collections::{HashMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use admission::{Budget, Claim, Client};
 use model::UnixMillis;
 use serde::{Deserialize, Serialize};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
@@ -12,8 +13,6 @@ const CLIENTS_MAX: usize = 1_000;
 const VIEWERS_MAX: usize = 100;
 /// The messages that wait for a client. A master gets all waiting ones at once.
 const QUEUE_MAX: usize = 64;
-/// The memory for all waiting messages.
-const QUEUED_BYTES_MAX: usize = 64 << 20;
 
 /// A client of a channel: the master, or a viewer with its id.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -23,14 +22,16 @@ pub(crate) enum Member {
 }
 
 /// The rooms of all channels of this process. Cheap to clone.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub struct SignalingRooms {
     state: Arc<Mutex<State>>,
     clients: Arc<Semaphore>,
-    memory: Arc<Semaphore>,
+    /// For waiting messages. Each connected client also has a little memory of its own, which no other can take.
+    memory: Budget,
+    absent_masters: Arc<Client>,
 }
 
-#[derive(Debug, Default)]
+#[derive(Default)]
 struct State {
     /// By the ARN of the channel.
     rooms: HashMap<String, Room>,
@@ -38,7 +39,7 @@ struct State {
     last: u64,
 }
 
-#[derive(Debug, Default)]
+#[derive(Default)]
 struct Room {
     master: Option<Connected>,
     viewers: HashMap<String, Connected>,
@@ -46,21 +47,19 @@ struct Room {
     waiting: VecDeque<(UnixMillis, Queued)>,
 }
 
-#[derive(Debug)]
 struct Connected {
     connection: u64,
+    client: Arc<Client>,
     queue: mpsc::Sender<Queued>,
 }
 
 /// A text for a client, with its part of the memory for messages.
-#[derive(Debug)]
 struct Queued {
     text: String,
-    _memory: OwnedSemaphorePermit,
+    _memory: Claim,
 }
 
 /// The place of a connected client in a room. Dropping it removes the client.
-#[derive(Debug)]
 pub(super) struct Seat {
     rooms: SignalingRooms,
     channel: String,
@@ -92,17 +91,17 @@ pub enum Dismissal {
     ChannelGone,
 }
 
-impl Default for SignalingRooms {
-    fn default() -> SignalingRooms {
+impl SignalingRooms {
+    #[must_use]
+    pub fn new(memory: Budget) -> SignalingRooms {
         SignalingRooms {
             state: Arc::default(),
             clients: Arc::new(Semaphore::new(CLIENTS_MAX)),
-            memory: Arc::new(Semaphore::new(QUEUED_BYTES_MAX)),
+            memory,
+            absent_masters: Client::internal("absent masters of channels"),
         }
     }
-}
 
-impl SignalingRooms {
     fn lock(&self) -> MutexGuard<'_, State> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -131,13 +130,17 @@ impl SignalingRooms {
                     // They are not more than the queue has room for.
                     let _ = queue.try_send(message);
                 }
-                room.master = Some(Connected { connection, queue });
+                room.master =
+                    Some(Connected { connection, client: Client::internal(channel), queue });
             }
             Member::Viewer(id) => {
                 if VIEWERS_MAX <= room.viewers.len() && !room.viewers.contains_key(id) {
                     return Err(RoomError::TooManyViewers);
                 }
-                room.viewers.insert(id.clone(), Connected { connection, queue });
+                room.viewers.insert(
+                    id.clone(),
+                    Connected { connection, client: Client::internal(channel), queue },
+                );
             }
         }
         Ok(Seat {
@@ -174,16 +177,16 @@ impl Seat {
         now: UnixMillis,
         keep_until: UnixMillis,
     ) -> Result<(), RoomError> {
-        let bytes = u32::try_from(text.len()).map_err(|_| RoomError::QueueFull)?;
-        let memory = Arc::clone(&self.rooms.memory).try_acquire_many_owned(bytes);
-        let memory = memory.map_err(|_| RoomError::QueueFull)?;
-        let message = Queued { text, _memory: memory };
         let mut state = self.rooms.lock();
         let room = state.rooms.get_mut(&self.channel).ok_or(RoomError::NotConnected)?;
         let recipient = match to {
             Member::Master => room.master.as_ref(),
             Member::Viewer(id) => room.viewers.get(id),
         };
+        let client = recipient.map_or(&self.rooms.absent_masters, |it| &it.client);
+        let memory =
+            self.rooms.memory.try_reserve(client, text.len()).ok_or(RoomError::QueueFull)?;
+        let message = Queued { text, _memory: memory };
         let message = match recipient {
             None => message,
             Some(recipient) => match recipient.queue.try_send(message) {
@@ -234,6 +237,10 @@ mod tests {
     const NOW: UnixMillis = UnixMillis(1_000);
     const LATER: UnixMillis = UnixMillis(61_000);
 
+    fn rooms() -> SignalingRooms {
+        SignalingRooms::new(Budget::new("signaling", 1 << 20, &Default::default()))
+    }
+
     fn viewer(id: &str) -> Member {
         Member::Viewer(id.to_owned())
     }
@@ -249,7 +256,7 @@ mod tests {
 
     #[test]
     fn messages_reach_the_newest_client_in_a_place() {
-        let rooms = SignalingRooms::default();
+        let rooms = rooms();
         let mut phone = rooms.enter("door", &viewer("phone"), NOW).unwrap();
         let mut old = rooms.enter("door", &Member::Master, NOW).unwrap();
         let mut new = rooms.enter("door", &Member::Master, NOW).unwrap();
@@ -269,7 +276,7 @@ mod tests {
 
     #[test]
     fn messages_wait_for_a_master_until_they_expire() {
-        let rooms = SignalingRooms::default();
+        let rooms = rooms();
         let phone = rooms.enter("door", &viewer("phone"), NOW).unwrap();
         for at in 0..QUEUE_MAX {
             send(&phone, &Member::Master, &at.to_string()).unwrap();
@@ -286,14 +293,17 @@ mod tests {
     }
 
     #[test]
-    fn waiting_messages_have_a_memory_limit() {
-        let rooms = SignalingRooms::default();
-        let text = "x".repeat(QUEUED_BYTES_MAX / 4);
+    fn waiting_messages_have_a_memory_limit_that_leaves_room_for_other_channels() {
+        let (rooms, text) = (rooms(), "x".repeat(32 << 10));
         let phone = rooms.enter("door", &viewer("phone"), NOW).unwrap();
-        for _ in 0..4 {
+        // The budget has room for 32 of them, and two are in the memory of their own.
+        for _ in 0..34 {
             send(&phone, &Member::Master, &text).unwrap();
         }
         assert_eq!(send(&phone, &Member::Master, "more"), Err(RoomError::QueueFull));
+        let _master = rooms.enter("gate", &Member::Master, NOW).unwrap();
+        let laptop = rooms.enter("gate", &viewer("laptop"), NOW).unwrap();
+        assert_eq!(send(&laptop, &Member::Master, &text), Ok(()));
         drop(rooms.enter("door", &Member::Master, NOW).unwrap());
         assert_eq!(send(&phone, &Member::Master, "more"), Ok(()));
     }

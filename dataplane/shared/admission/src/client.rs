@@ -2,7 +2,7 @@
 
 use std::fmt;
 use std::hash::{BuildHasher, RandomState};
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv4Addr};
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
@@ -90,6 +90,13 @@ pub struct Client {
 pub(crate) type Parties = [u64; 3];
 
 impl Client {
+    /// A part of the server that needs memory like a client. Nothing can disconnect it.
+    #[must_use]
+    pub fn internal(name: &str) -> Arc<Client> {
+        let connection = Connection::new(Ipv4Addr::LOCALHOST.into());
+        Arc::new(Client { namespace: String::new(), user: name.to_owned(), connection })
+    }
+
     pub(crate) fn parties(&self) -> Parties {
         static KEYS: LazyLock<RandomState> = LazyLock::new(RandomState::new);
         let Client { namespace, user, connection } = self;

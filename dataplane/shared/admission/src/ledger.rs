@@ -132,9 +132,27 @@ impl Ledger {
 
     /// Counts the expected size of a claim if it fits. It does not queue, because the bytes exist.
     pub(crate) fn take(&mut self, id: ClaimId) -> bool {
+        self.hold_expected(id, [false; _])
+    }
+
+    /// Counts the expected size of a claim if it fits, and passes no claim that waits.
+    pub(crate) fn try_reserve(&mut self, id: ClaimId) -> bool {
+        self.hold_expected(id, self.awaited_lanes())
+    }
+
+    fn hold_expected(&mut self, id: ClaimId, closed: [bool; LANES.len()]) -> bool {
         let entry = &self.entries[&id];
-        let (lane, bytes) = (self.find_lane(entry, [false; _]), entry.expected);
+        let (lane, bytes) = (self.find_lane(entry, closed), entry.expected);
         lane.map(|lane| self.hold(id, lane, bytes)).is_some()
+    }
+
+    /// Counts the true size of a claim in its lane, even if that is more than the claim has got.
+    pub(crate) fn settle(&mut self, id: ClaimId, bytes: usize) {
+        let Some(entry) = self.remove(id) else { return };
+        let lane = entry.lane;
+        self.entries.insert(id, Entry { expected: bytes, held: 0, has_grown: false, ..entry });
+        self.hold(id, lane, bytes);
+        self.admit_waiting();
     }
 
     pub(crate) fn overdraw(&mut self, id: ClaimId) {
@@ -294,8 +312,8 @@ impl Ledger {
         }
     }
 
-    fn remove(&mut self, id: ClaimId) {
-        let Some(entry) = self.entries.remove(&id) else { return };
+    fn remove(&mut self, id: ClaimId) -> Option<Entry> {
+        let entry = self.entries.remove(&id)?;
         self.lanes[entry.lane].used -= entry.held;
         self.lanes[entry.lane].waiting.remove(&id);
         for party in entry.parties {
@@ -304,6 +322,7 @@ impl Ledger {
                 rest => self.held_by.insert(party, rest),
             };
         }
+        Some(entry)
     }
 
     fn place_in_queue(&self, id: ClaimId) -> ([usize; 3], ClaimId) {
@@ -350,7 +369,7 @@ impl Ledger {
     fn evict(&mut self, [.., connection]: Parties) {
         let is_evicted = |it: &Entry| it.parties[2] == connection && it.transfer.is_some();
         let ids = self.entries.iter().filter(|(_, it)| is_evicted(it)).map(|(id, _)| *id);
-        Vec::from_iter(ids).into_iter().for_each(|id| self.remove(id));
+        Vec::from_iter(ids).into_iter().for_each(|id| drop(self.remove(id)));
     }
 }
 

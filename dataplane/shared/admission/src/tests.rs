@@ -296,3 +296,22 @@ async fn a_new_connection_replaces_an_idle_one_or_one_of_the_address_with_the_mo
     assert!(connect(&limit, 2).await.is_some());
     assert_eq!(ended(), [true, true, true, false]);
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_claim_settles_at_its_true_size_and_a_try_passes_nobody() {
+    let metrics = Metrics::default();
+    let (budget, client) = (Budget::new("test", 32 << 20, &metrics), Client::internal("a"));
+    let mut first = budget.try_reserve(&client, 16 << 20).unwrap();
+    let mut waiting = Box::pin(budget.wait_for(&client, 16 << 20));
+    assert!(
+        tokio::time::timeout(3 * WAIT_MAX + Duration::from_secs(1), &mut waiting).await.is_err()
+    );
+    assert!(budget.try_reserve(&client, 5 << 20).is_none());
+    first.settle(1 << 20);
+    let _second = waiting.await;
+    assert_eq!(metrics.used_bytes("test"), 17 << 20);
+
+    let mut small = budget.try_reserve(&client, 1 << 10).unwrap();
+    small.settle(40 << 20);
+    assert_eq!(metrics.used_bytes("test"), 57 << 20);
+}

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tokio::sync::oneshot;
-use tokio::time::{Instant, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 use crate::client::Client;
 use crate::ledger::{ClaimId, Eviction, Growth, Ledger};
@@ -70,6 +70,25 @@ impl Budget {
     pub async fn reserve(&self, client: &Arc<Client>, bytes: usize) -> Result<Claim, Overloaded> {
         let mut claim = self.begin(client, bytes);
         claim.grow_to(bytes).await.map(|()| claim)
+    }
+
+    /// Like [`reserve`](Budget::reserve), for work that cannot be refused, such as the rest of a response.
+    pub async fn wait_for(&self, client: &Arc<Client>, bytes: usize) -> Claim {
+        loop {
+            match self.reserve(client, bytes).await {
+                Ok(claim) => return claim,
+                Err(Overloaded) => sleep(EVICTION_PAUSE).await,
+            }
+        }
+    }
+
+    /// Like [`reserve`](Budget::reserve), but `None` instead of a wait.
+    #[must_use]
+    pub fn try_reserve(&self, client: &Arc<Client>, bytes: usize) -> Option<Claim> {
+        let mut claim = self.begin(client, bytes);
+        let Some(id) = claim.shared_id_for(bytes) else { return Some(claim) };
+        let is_reserved = self.lock().ledger.try_reserve(id);
+        is_reserved.then_some(claim)
     }
 
     /// Counts bytes that exist already, and that wait for their client. To wait would save no memory.
@@ -187,6 +206,19 @@ impl Claim {
             }
         }
         Err(self.budget.refuse(&self.client))
+    }
+
+    /// Counts the true size of what the memory was reserved for. It can be more, because these bytes exist already.
+    pub fn settle(&mut self, bytes: usize) {
+        if let Place::Own(held) = self.place {
+            self.client.connection.return_own(held);
+            (self.place, self.expected) = (Place::Own(0), bytes);
+        }
+        if let Some(id) = self.shared_id_for(bytes) {
+            let mut state = self.budget.lock();
+            state.ledger.settle(id, bytes);
+            state.publish_use();
+        }
     }
 
     /// Records that the client has sent or taken bytes. Until [`arrived`](Claim::arrived), it must go on to keep the memory.
