@@ -21,6 +21,10 @@ use crate::status::StatusReport;
 
 /// The pause after a checkpoint failed.
 const RETRY_PAUSE: Duration = Duration::from_secs(10);
+/// Without records and results, only every such checkpoint is taken.
+const IDLE_INTERVALS: u32 = 10;
+/// The interval between two looks at a checkpoint that is being written.
+const WRITING_PAUSE: Duration = Duration::from_secs(1);
 
 pub(crate) struct Checkpointer {
     writer: Arc<CheckpointWriter>,
@@ -33,6 +37,8 @@ pub(crate) struct Checkpointer {
     last_start: Instant,
     last_end: Instant,
     has_failed: bool,
+    /// True if the last checkpoint lacks more than the passing of time.
+    pub(crate) is_outdated: bool,
     /// The last name in the settings that has a snapshot, or that is being written.
     taken_name: Option<String>,
     last_snapshot: UnixMillis,
@@ -80,17 +86,26 @@ impl Checkpointer {
             last_start: Instant::now(),
             last_end: Instant::now(),
             has_failed: false,
+            is_outdated: true,
             taken_name: None,
             last_snapshot: existing.last().map_or(started, |newest| newest.manifest.created),
         })
     }
 
-    /// The name of the snapshot that is due.
-    fn due_snapshot(&self, now: UnixMillis) -> Option<String> {
+    /// The name of the next snapshot if it were taken now, and the time until it is due.
+    fn next_snapshot(&self, now: UnixMillis) -> Option<(String, Duration)> {
         let settings = self.snapshots.borrow();
-        let is_due = |interval| self.last_snapshot.saturating_add(interval) <= now;
-        let periodic = || settings.interval.is_some_and(is_due).then(|| periodic_name(now));
-        settings.take.clone().filter(|_| settings.take != self.taken_name).or_else(periodic)
+        let asked = settings.take.clone().filter(|_| settings.take != self.taken_name);
+        let periodic = |it| (periodic_name(now), self.last_snapshot.saturating_add(it).since(now));
+        asked.map(|name| (name, Duration::ZERO)).or_else(|| settings.interval.map(periodic))
+    }
+
+    /// Completes when [`update`](Self::update) has new settings.
+    pub(crate) async fn settings_changed(&mut self) {
+        match self.snapshots.changed().await {
+            Ok(()) => self.snapshots.mark_changed(),
+            Err(_) => std::future::pending().await,
+        }
     }
 
     /// Learns of new settings, and of the end of the checkpoint that was being written.
@@ -105,14 +120,20 @@ impl Checkpointer {
         }
     }
 
-    /// True if [`take`](Self::take) has something to do. Only an application that has caught up takes snapshots.
-    pub(crate) fn is_due(&self, now: UnixMillis, has_caught_up: bool) -> bool {
-        let pause = self.last_end.elapsed();
-        let has_waited =
-            |interval| interval <= self.last_start.elapsed() && self.pause_min <= pause;
-        let is_due = self.interval.is_some_and(has_waited)
-            || has_caught_up && self.due_snapshot(now).is_some();
-        is_due && self.writing.is_none() && (!self.has_failed || RETRY_PAUSE <= pause)
+    /// The time until [`take`](Self::take) can have something to do. Only an application that has caught up takes snapshots.
+    pub(crate) fn due_in(&self, now: UnixMillis, has_caught_up: bool) -> Duration {
+        if self.writing.is_some() {
+            return WRITING_PAUSE;
+        }
+        let after_end = |pause: Duration| pause.saturating_sub(self.last_end.elapsed());
+        let intervals = if self.is_outdated || self.has_failed { 1 } else { IDLE_INTERVALS };
+        let checkpoint = self.interval.map(|interval| {
+            let left = (interval * intervals).saturating_sub(self.last_start.elapsed());
+            left.max(after_end(self.pause_min))
+        });
+        let snapshot = self.next_snapshot(now).filter(|_| has_caught_up).map(|(_, left)| left);
+        let first = checkpoint.into_iter().chain(snapshot).min().unwrap_or(Duration::MAX);
+        if self.has_failed { first.max(after_end(RETRY_PAUSE)) } else { first }
     }
 
     /// Waits until the last checkpoint is written.
@@ -130,7 +151,8 @@ impl Checkpointer {
 
     /// Takes a checkpoint, and a snapshot if one is due. The last one must be written. If it fails, the application goes on.
     pub(crate) fn take(&mut self, engine: &mut Engine, at: &StepBoundary<'_>) {
-        let name = self.due_snapshot(at.now).filter(|_| at.progress.delivered <= at.reached);
+        let due = self.next_snapshot(at.now).filter(|(_, left)| left.is_zero());
+        let name = due.filter(|_| at.progress.delivered <= at.reached).map(|(name, _)| name);
         let (settings, has_checkpoints) =
             (self.snapshots.borrow().clone(), self.interval.is_some());
         if name.is_some() {
@@ -139,7 +161,7 @@ impl Checkpointer {
             return;
         }
         let (writer, start) = (Arc::clone(&self.writer), Instant::now());
-        self.last_start = start;
+        (self.last_start, self.is_outdated) = (start, false);
         let checkpoint = match block_in_place(|| engine.checkpoint()) {
             Ok(checkpoint) => checkpoint,
             Err(error) => return self.finish(writer.report(Err(error.into()))),

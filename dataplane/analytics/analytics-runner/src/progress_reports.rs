@@ -16,6 +16,8 @@ use crate::progress::ReportedProgress;
 
 /// The interval between two writes while applications only advance.
 const SAVE_INTERVAL: Duration = Duration::from_secs(30);
+/// The interval between two looks at an application that has not completed its first step.
+const START_INTERVAL: Duration = Duration::from_secs(1);
 
 pub struct ProgressReports {
     file: PathBuf,
@@ -53,6 +55,17 @@ impl ProgressReports {
         if has_begun || is_due {
             self.save();
         }
+    }
+
+    /// The time until the next [`update`](Self::update).
+    #[must_use]
+    pub fn pause(&self, catalog: &[Arc<Application>], running: &Applications) -> Duration {
+        let is_known = |it: &Arc<Application>| {
+            let stored = self.by_uid.get(&it.uid.0).map(|stored| &stored.reset_time);
+            running.progress(it.uid).is_some_and(|now| Some(&now.reset_time) == stored)
+        };
+        let have_begun = catalog.iter().filter(|it| it.should_run()).all(is_known);
+        if have_begun { SAVE_INTERVAL } else { START_INTERVAL }
     }
 
     pub fn save(&mut self) {

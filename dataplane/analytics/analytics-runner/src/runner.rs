@@ -7,8 +7,8 @@ use std::time::Duration;
 use analytics::{ERROR_STREAM, Engine};
 use connectors::StreamRecord;
 use model::{ProducerId, UnixMillis};
-use tokio::sync::watch;
-use tokio::task::block_in_place;
+use tokio::sync::{Mutex, watch};
+use tokio::task::{block_in_place, spawn_blocking};
 use tokio::time::Instant;
 use twox_hash::XxHash64;
 
@@ -39,7 +39,15 @@ const REPORT_BEHIND_PAUSE: Duration = Duration::from_millis(500);
 /// After a crash, the results of this time and of one more request are sent again.
 const SAVE_PAUSE: Duration = Duration::from_millis(200);
 /// The pause between two saves while there are no results. A restart reads the records of this time again.
-const IDLE_SAVE_PAUSE: Duration = Duration::from_secs(30);
+const READ_SAVE_PAUSE: Duration = Duration::from_secs(30);
+/// The pause between two saves while there are no records either.
+const IDLE_SAVE_PAUSE: Duration = Duration::from_mins(10);
+/// Without new records, windows end at most this much too late.
+const REST_MIN: Duration = Duration::from_millis(200);
+/// The longest pause between two steps while results wait for the clock, which can jump.
+const WAITING_REST_MAX: Duration = Duration::from_secs(10);
+/// The same while none do. These steps keep the status current.
+const IDLE_REST_MAX: Duration = Duration::from_secs(60);
 /// The time for results to be delivered after a stop signal.
 const STOP_MAX: Duration = Duration::from_secs(5);
 /// The pause between two log lines about refused rows.
@@ -86,8 +94,8 @@ pub(crate) struct Runner<'a> {
     /// `None` until the results of its last step are delivered.
     engine: Option<Engine>,
     engine_thread: DedicatedThread,
-    /// A stop saves the progress without waiting for the engine.
-    progress_thread: DedicatedThread,
+    /// Held while the progress is written, which goes on even if nobody waits for it.
+    saving: Arc<Mutex<()>>,
     tables: Arc<Tables>,
     inputs: InputEvents,
     targets: Arc<[Target]>,
@@ -100,8 +108,10 @@ pub(crate) struct Runner<'a> {
     reached: UnixMillis,
     /// The next records. `None` before the first step, unless a checkpoint has them.
     positions: Option<BTreeMap<String, Position>>,
-    /// True if results were delivered since the progress was saved.
-    is_changed: bool,
+    /// The time after the last save for the next one. It depends on what has happened since.
+    save_pause: Duration,
+    /// True if the last step has brought neither records nor results.
+    is_idle: bool,
     /// The number of results of the last step.
     last_results: u64,
     last_save: Instant,
@@ -155,6 +165,7 @@ impl<'a> Runner<'a> {
                         .as_ref()
                         .and_then(|it| it.get(&input.name_prefix).cloned()),
                 }),
+                settings.memory_bytes_max / app.inputs.len(),
             )
         });
         let readers = readers.collect();
@@ -195,7 +206,7 @@ impl<'a> Runner<'a> {
             app,
             engine: Some(engine),
             engine_thread: DedicatedThread::start("leat-sql")?,
-            progress_thread: DedicatedThread::start("leat-sql-progress")?,
+            saving: Arc::default(),
             tables: Arc::new(tables),
             inputs: inputs.start(),
             targets,
@@ -205,7 +216,8 @@ impl<'a> Runner<'a> {
             progress,
             reached,
             positions,
-            is_changed: false,
+            save_pause: IDLE_SAVE_PAUSE,
+            is_idle: false,
             last_results: 0,
             last_save: Instant::now(),
             last_report: None,
@@ -243,8 +255,18 @@ impl<'a> Runner<'a> {
         let (clock, behind) = (&context.environment.clock, &self.status.metrics.behind);
         let mut tables_changed = Box::pin(tables.changed(context, sql));
         let mut have_tables_changed = false;
+        let step_requests = self.inputs.step_requests();
         while !have_tables_changed {
-            let reached = self.reached.max(self.progress.delivered);
+            let (mut reached, rest) = (self.reached.max(self.progress.delivered), self.rest());
+            tokio::select! {
+                biased;
+                () = until_stopped(stopped) => return Ok(RunEnd::Stopped),
+                () = &mut tables_changed => break,
+                // No record has waited during the rest.
+                () = self.inputs.ready() => if self.is_idle { reached = clock.now() },
+                () = self.checkpointer.settings_changed() => step_requests.notify_one(),
+                () = tokio::time::sleep(rest) => step_requests.notify_one(),
+            }
             let mut step = Box::pin(self.step(stopped.clone()));
             loop {
                 tokio::select! {
@@ -257,6 +279,8 @@ impl<'a> Runner<'a> {
                     () = &mut tables_changed, if !have_tables_changed => have_tables_changed = true,
                     done = &mut step => break done?,
                     () = tokio::time::sleep(REPORT_BEHIND_PAUSE) => {
+                        // A request has no effect while the time of a shard stands still.
+                        step_requests.notify_one();
                         // Nobody knows the age of the first record before it is read.
                         if reached != UnixMillis(0) {
                             let age = clock.now().0.saturating_sub(reached.0);
@@ -267,13 +291,28 @@ impl<'a> Runner<'a> {
             }
             drop(step);
             self.checkpointer.update().await;
-            let has_caught_up = self.progress.delivered <= self.reached;
-            match self.positions.is_some() && self.checkpointer.is_due(clock.now(), has_caught_up) {
+            match self.positions.is_some() && self.checkpoint_due_in().is_zero() {
                 true => self.checkpoint().await?,
                 false => self.save_if_due().await?,
             }
         }
         Ok(RunEnd::TablesChanged)
+    }
+
+    fn checkpoint_due_in(&self) -> Duration {
+        let has_caught_up = self.progress.delivered <= self.reached;
+        self.checkpointer.due_in(self.context.environment.clock.now(), has_caught_up)
+    }
+
+    /// The time for which no step is needed unless records arrive.
+    fn rest(&self) -> Duration {
+        let Some(engine) = self.engine.as_ref().filter(|_| self.is_idle) else { return REST_MIN };
+        let quiet = match engine.quiet_millis() {
+            i64::MAX => IDLE_REST_MAX,
+            millis => Duration::from_millis(millis.cast_unsigned()).min(WAITING_REST_MAX),
+        };
+        let quiet = quiet.saturating_sub(self.context.environment.clock.now().since(self.reached));
+        quiet.min(self.save_due_in()).min(self.checkpoint_due_in()).max(REST_MIN)
     }
 
     /// Waits for the next rows, and processes them.
@@ -294,6 +333,7 @@ impl<'a> Runner<'a> {
                 self.process(step, &stopped).await?;
             }
             InputEvent::Unavailable(error) => {
+                self.is_idle = false;
                 if self.status.set_error(Some(error.to_string())) {
                     tracing::warn!(
                         application = self.settings.name,
@@ -319,15 +359,20 @@ impl<'a> Runner<'a> {
         self.uploads = Some(uploader.start(&self.settings.name, Arc::clone(self.status), key_id));
     }
 
+    fn save_due_in(&self) -> Duration {
+        self.save_pause.saturating_sub(self.last_save.elapsed())
+    }
+
     async fn save_if_due(&mut self) -> Result<(), RunError> {
-        let pause = if self.is_changed { SAVE_PAUSE } else { IDLE_SAVE_PAUSE };
-        if pause <= self.last_save.elapsed() { self.save().await } else { Ok(()) }
+        if self.save_due_in().is_zero() { self.save().await } else { Ok(()) }
     }
 
     async fn save(&mut self) -> Result<(), RunError> {
         let (files, progress) = (self.files.clone(), self.progress.clone());
-        self.progress_thread.run(move || files.save_progress(&progress)).await??;
-        (self.is_changed, self.last_save) = (false, Instant::now());
+        let turn = Arc::clone(&self.saving).lock_owned().await;
+        let saved = spawn_blocking(move || (files.save_progress(&progress), turn).0).await;
+        saved.map_err(|_| RunError::Panic("leat-sql-progress"))??;
+        (self.save_pause, self.last_save) = (IDLE_SAVE_PAUSE, Instant::now());
         Ok(())
     }
 
@@ -417,6 +462,7 @@ impl<'a> Runner<'a> {
     async fn finish(&mut self, step: CalculatedStep, is_new: bool) -> Result<(), RunError> {
         let CalculatedStep { bound, records, positions, watermark, results, outputs } = step;
         let metrics = &self.status.metrics;
+        self.is_idle = is_new && self.positions.as_ref() == Some(&positions);
         if is_new {
             metrics.records.inc_by(records as u64);
             self.report(&results);
@@ -424,6 +470,10 @@ impl<'a> Runner<'a> {
             self.deliver(results, outputs).await?;
             (self.progress.delivered, self.progress.positions) = (bound, positions.clone());
             self.status.set_delivered(bound, watermark.unwrap_or(to_signed(bound)));
+        }
+        if !self.is_idle {
+            self.save_pause = self.save_pause.min(READ_SAVE_PAUSE);
+            self.checkpointer.is_outdated = true;
         }
         (self.reached, self.positions) = (bound, Some(positions));
         let reached = bound.max(self.progress.delivered);
@@ -483,14 +533,14 @@ impl<'a> Runner<'a> {
                 tokio::select! {
                     too_large = &mut put => break too_large,
                     // The destination can be unavailable for long.
-                    () = tokio::time::sleep(SAVE_PAUSE), if self.is_changed => self.save_if_due().await?,
+                    () = tokio::time::sleep(SAVE_PAUSE), if self.save_pause == SAVE_PAUSE => self.save_if_due().await?,
                 }
             };
             status.metrics.rows.inc_by(part.len() as u64 - too_large);
             let now = self.context.environment.clock.now();
             status.add_refusals(too_large, "a row is too large for its output", now);
             self.progress.accepted[output] += part.len() as u64;
-            self.is_changed = true;
+            (self.save_pause, self.is_idle) = (SAVE_PAUSE, false);
             self.save_if_due().await?;
         }
         Ok(())

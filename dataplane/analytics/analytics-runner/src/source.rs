@@ -4,16 +4,14 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use catalog::Catalog;
+use catalog::{Catalog, Stream};
+use futures_util::FutureExt;
 use futures_util::future::{select_all, try_join_all};
-use model::{
-    HashKeyRange, Offset, SequenceNumber, ShardId, ShardState, StreamName, StreamUid, UnixMillis,
-};
+use model::{HashKeyRange, Offset, SequenceNumber, ShardId, ShardState, StreamName, UnixMillis};
 use shard::{AppendError, OwnedRecord, REBUILT_AT, ReadError, ReadRequest, ShardHandle, Shards};
 
 use crate::progress::Position;
 
-/// The memory for the records of a stream that were read and not yet processed, apart from the smallest read of each shard.
 const STREAM_BYTES_MAX: usize = 32 << 20;
 const READ_BYTES_MIN: usize = 64 << 10;
 const READ_BYTES_MAX: usize = 1 << 20;
@@ -30,12 +28,15 @@ pub(crate) struct InputReader {
     /// Earlier records are not read.
     from: UnixMillis,
     resume: Option<Resume>,
-    uid: Option<StreamUid>,
+    /// The stream at the last read.
+    known: Option<Arc<Stream>>,
     shards: BTreeMap<ShardId, InputShard>,
     /// Records that must be read again after the restart have expired, or may be lost.
     pub(crate) is_incomplete: bool,
     /// The number of records of removed shards that expired before they were read.
     expired: u64,
+    /// For the records that were read and not yet processed, apart from the smallest read of each shard.
+    bytes_max: usize,
 }
 
 /// Where an input continues after a restart.
@@ -110,18 +111,21 @@ impl InputReader {
         stream: StreamName,
         from: UnixMillis,
         resume: Option<Resume>,
+        memory_bytes: usize,
     ) -> InputReader {
-        let (uid, shards) = (None, BTreeMap::new());
+        let (known, shards) = (None, BTreeMap::new());
         InputReader {
             catalog,
             handles,
             stream,
             from,
             resume,
-            uid,
+            known,
             shards,
             is_incomplete: false,
             expired: 0,
+            // Several steps are on their way, as records and as rows.
+            bytes_max: STREAM_BYTES_MAX.min(memory_bytes / 8),
         }
     }
 
@@ -130,9 +134,8 @@ impl InputReader {
         let not_ready = || SourceError::NotReady(self.stream.clone());
         // A shard that is created later has no records before `now`.
         let stream = self.catalog.get(&self.stream).ok_or_else(not_ready)?;
-        if self.uid != Some(stream.uid) {
+        if self.known.replace(Arc::clone(&stream)).is_none_or(|known| known.uid != stream.uid) {
             self.shards.clear();
-            self.uid = Some(stream.uid);
         }
         for (_, shard) in self.shards.iter_mut().filter(|(id, _)| stream.shards.get(**id).is_none())
         {
@@ -201,7 +204,7 @@ impl InputReader {
                 self.shards.insert(shard.id, reader);
             }
         }
-        let share = STREAM_BYTES_MAX / self.shards.len().max(1);
+        let share = self.bytes_max / self.shards.len().max(1);
         let bytes_max = share.clamp(READ_BYTES_MIN, READ_BYTES_MAX);
         let reads = self.shards.values_mut().map(|shard| shard.read(now, bytes_max));
         let bounds = try_join_all(reads).await?;
@@ -243,7 +246,7 @@ impl InputReader {
             shard.waiting.front().map_or(shard.next.0, |(_, records)| records[0].offset.0)
         };
         let shards = self.shards.iter().map(|(id, shard)| (id.0, next(shard)));
-        Some(Position { stream: self.uid?.0, shards: shards.collect() })
+        Some(Position { stream: self.known.as_ref()?.uid.0, shards: shards.collect() })
     }
 
     /// The time of the earliest record that was read and not taken.
@@ -262,16 +265,21 @@ impl InputReader {
         shards.sum::<u64>() + std::mem::take(&mut self.expired)
     }
 
-    /// Waits until a shard has a new record, but at most for `timeout`.
-    pub(crate) async fn wait(&self, timeout: Duration) {
+    /// Waits until a shard has a new record, or the stream has changed.
+    pub(crate) async fn wait(&self) {
+        let mut changes = self.catalog.changes();
+        let is_known = |it: Arc<Stream>| self.known.iter().any(|known| Arc::ptr_eq(known, &it));
+        let changed = async {
+            while self.catalog.get(&self.stream).is_some_and(is_known) {
+                if changes.changed().await.is_err() {
+                    std::future::pending().await
+                }
+            }
+        };
         let open =
             self.shards.values().filter(|shard| !shard.is_finished && shard.waiting.is_empty());
-        let waits = open.map(|shard| Box::pin(shard.handle.wait_beyond(shard.next, timeout)));
-        let waits: Vec<_> = waits.collect();
-        match waits.is_empty() {
-            true => tokio::time::sleep(timeout).await,
-            false => drop(select_all(waits).await),
-        }
+        let records = open.map(|it| it.handle.wait_beyond(it.next, Duration::MAX).boxed());
+        select_all(records.chain([changed.boxed()])).await;
     }
 }
 

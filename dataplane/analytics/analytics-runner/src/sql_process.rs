@@ -54,7 +54,7 @@ pub fn outline(sql: &SqlApp) -> Result<Option<Outline>, String> {
 }
 
 fn call<T: DeserializeOwned>(task: &Task) -> Result<T, String> {
-    let (_process, mut socket) = message::start()?;
+    let (mut process, mut socket) = message::start()?;
     let mut exchange = || {
         socket.set_write_timeout(Some(TIME_MAX))?;
         socket.set_read_timeout(Some(TIME_MAX))?;
@@ -62,6 +62,9 @@ fn call<T: DeserializeOwned>(task: &Task) -> Result<T, String> {
         child_process::message::read(&mut socket, RESULT_BYTES_MAX)
     };
     exchange().map_err(|_| {
+        if process.end() == child_process::ENDED_FOR_MEMORY {
+            return "the server has no memory for this check now; try again".to_owned();
+        }
         let (mib, seconds) = (MEMORY_BYTES_MAX >> 20, TIME_MAX.as_secs());
         format!("too complex: the server's limits are {mib} MiB of memory and {seconds} seconds")
     })

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use futures_util::future::{select_all, try_join_all};
 use model::UnixMillis;
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::{Notify, mpsc, oneshot};
 use tokio::task::AbortHandle;
 use tokio::time::Instant;
 
@@ -20,8 +20,6 @@ use crate::progress::Position;
 use crate::source::{InputReader, SourceError};
 use crate::status::StatusReport;
 
-/// Without new records, windows end at most this much too late.
-const CLOCK_PAUSE: Duration = Duration::from_millis(200);
 /// The pause after an input could not be read.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
@@ -71,10 +69,21 @@ pub(crate) struct InputEvents {
     events: mpsc::Receiver<InputEvent>,
     /// An event that was received, and is left for [`next`](Self::next).
     pending: Option<InputEvent>,
+    requests: Arc<Notify>,
     task: AbortHandle,
 }
 
 impl InputEvents {
+    /// Asks for a step even if there are no records.
+    pub(crate) fn step_requests(&self) -> Arc<Notify> {
+        Arc::clone(&self.requests)
+    }
+
+    /// Waits until [`next`](Self::next) has an event.
+    pub(crate) async fn ready(&mut self) {
+        self.pending = Some(self.next().await);
+    }
+
     pub(crate) async fn next(&mut self) -> InputEvent {
         if let Some(event) = self.pending.take() {
             return event;
@@ -114,6 +123,8 @@ impl Drop for InputEvents {
 impl StepReader {
     pub(crate) fn start(mut self) -> InputEvents {
         let (sender, events) = mpsc::channel(STEPS_AHEAD);
+        let requests = Arc::new(Notify::new());
+        let requested = Arc::clone(&requests);
         let task = tokio::spawn(async move {
             while let Ok(permit) = sender.reserve().await {
                 let bound = match self.read().await {
@@ -136,11 +147,11 @@ impl StepReader {
                     }
                 }
                 if records == 0 {
-                    self.wait().await;
+                    self.wait(&requested).await;
                 }
             }
         });
-        InputEvents { events, pending: None, task: task.abort_handle() }
+        InputEvents { events, pending: None, requests, task: task.abort_handle() }
     }
 
     /// Reads records. Returns the time before which the records of all inputs are there.
@@ -184,12 +195,14 @@ impl StepReader {
         Ok(if has_old_records { bound.max(UnixMillis(self.reached.0 + 1)) } else { bound })
     }
 
-    async fn wait(&mut self) {
+    async fn wait(&self, requested: &Notify) {
         // A record of the current millisecond can be processed in the next one.
         let has_records = self.readers.iter().any(|reader| reader.earliest().is_some());
-        let pause = if has_records { Duration::from_millis(1) } else { CLOCK_PAUSE };
-        let waits = self.readers.iter().map(|reader| Box::pin(reader.wait(pause)));
-        select_all(waits).await;
+        tokio::select! {
+            _ = select_all(self.readers.iter().map(|reader| Box::pin(reader.wait()))) => {}
+            () = tokio::time::sleep(Duration::from_millis(1)), if has_records => {}
+            () = requested.notified() => {}
+        }
     }
 
     async fn take_step(&mut self, bound: UnixMillis) -> Result<InputStep, String> {
@@ -241,8 +254,12 @@ mod tests {
     #[tokio::test]
     async fn only_a_waiting_step_is_merged_and_no_event_is_lost() {
         let (sender, events) = mpsc::channel(3);
-        let mut inputs =
-            InputEvents { events, pending: None, task: tokio::spawn(async {}).abort_handle() };
+        let mut inputs = InputEvents {
+            events,
+            pending: None,
+            requests: Arc::default(),
+            task: tokio::spawn(async {}).abort_handle(),
+        };
         let mut merged = step(1);
         inputs.merge_waiting_step(&mut merged);
         for event in [

@@ -2,8 +2,6 @@
 //!
 //! A pool would pass this work from thread to thread, and the allocator keeps free memory for each of them.
 
-use std::io;
-
 use tokio::sync::{mpsc, oneshot};
 
 use crate::error::RunError;
@@ -16,14 +14,20 @@ pub(crate) struct DedicatedThread {
 }
 
 impl DedicatedThread {
-    pub(crate) fn start(name: &'static str) -> io::Result<DedicatedThread> {
+    pub(crate) fn start(name: &'static str) -> Result<DedicatedThread, RunError> {
         let (tasks, mut received) = mpsc::channel::<Box<dyn FnOnce() + Send>>(1);
         let thread = std::thread::Builder::new().name(name.to_owned());
-        thread.spawn(move || {
-            while let Some(task) = received.blocking_recv() {
-                task();
-            }
-        })?;
+        thread
+            .spawn(move || {
+                while let Some(task) = received.blocking_recv() {
+                    task();
+                }
+            })
+            .map_err(|error| {
+                let fix =
+                    "raise the limit of tasks (TasksMax= with systemd, podPidsLimit in Kubernetes)";
+                RunError::App(format!("a thread cannot be started: {error}; {fix}"))
+            })?;
         Ok(DedicatedThread { name, tasks })
     }
 

@@ -126,6 +126,24 @@ impl Engine {
         self.pumps.iter().filter_map(Pump::watermark).min()
     }
 
+    /// Without further rows, there are no results until the bound is this much after that of the last
+    /// [`advance`](Self::advance).
+    #[must_use]
+    pub fn quiet_millis(&self) -> i64 {
+        let mut moves = Vec::from_iter(self.streams.iter().map(|it| it.writers.is_none()));
+        let mut quiet = i64::MAX;
+        for at in self.order.iter().copied() {
+            if moves[at] {
+                let merge = self.streams[at].writers.iter();
+                quiet = merge.map(MeasuredOperator::quiet_millis).fold(quiet, i64::min);
+                for pump in &self.pumps {
+                    moves[pump.target] |= pump.follow_bound(at, &mut quiet);
+                }
+            }
+        }
+        quiet.max(0)
+    }
+
     /// Learns something about an input. A restored engine must learn it again.
     pub fn observe(&mut self, event: &SourceEvent) {
         let operators = self.pumps.iter_mut().flat_map(Pump::operators);

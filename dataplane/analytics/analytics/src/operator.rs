@@ -63,6 +63,17 @@ pub(crate) trait Operator: Send {
         Ok(bound)
     }
 
+    /// After an advance to `bound`, the first one that can have results without further rows, or make the output's bound jump.
+    fn due(&self, _bound: i64) -> Option<i64> {
+        None
+    }
+
+    /// False if the bound of the output moves only with rows, and when the operator is [`due`](Self::due). Otherwise, it moves
+    /// at most as fast as that of the input.
+    fn follows_input(&self) -> bool {
+        true
+    }
+
     fn observe(&mut self, _event: &SourceEvent) {}
 
     /// All that the operator keeps for later results. Checkpoints have the parts in this order.

@@ -1,5 +1,7 @@
 //! A lease that is renewed.
 
+use std::cell::RefCell;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use shard::{AppendError, Claim, LEASE, Lease, ShardHandle};
@@ -68,6 +70,17 @@ impl Drop for HeldLease {
     }
 }
 
+/// The time from which the renewals of this thread's leases count. They happen together, because to wake the threads costs more
+/// than a renewal. It ends with these leases, so that one run of the simulator does not affect the next.
+fn shared_start() -> Arc<Instant> {
+    thread_local!(static START: RefCell<Weak<Instant>> = const { RefCell::new(Weak::new()) });
+    START.with_borrow_mut(|known| {
+        let start = known.upgrade().unwrap_or_else(|| Arc::new(Instant::now()));
+        *known = Arc::downgrade(&start);
+        start
+    })
+}
+
 /// Renews a lease until it is lost. That happens when another process holds it, or when it expires because the
 /// shard does not respond.
 async fn renew(
@@ -76,8 +89,10 @@ async fn renew(
     mut expires: Instant,
     state: watch::Sender<LeaseState>,
 ) {
+    let start = shared_start();
     loop {
-        tokio::time::sleep(RENEW_PAUSE).await;
+        let passed = Duration::from_nanos_u128(start.elapsed().as_nanos() % RENEW_PAUSE.as_nanos());
+        tokio::time::sleep(RENEW_PAUSE.saturating_sub(passed)).await;
         let requested = Instant::now();
         let claimed = tokio::time::timeout_at(expires, handle.claim(&lease, Duration::ZERO));
         let is_held = match claimed.await {

@@ -2,7 +2,6 @@
 
 use std::path::Path;
 use std::sync::Arc;
-use std::time::Duration;
 
 use analytics_runner::{AppFiles, Applications, ProgressReports, ReferenceTables, TableData};
 use connectors::Stores;
@@ -15,8 +14,6 @@ use tokio::task::JoinHandle;
 
 use super::config_objects::{ConfigObjects, ConfigStore};
 use crate::services::tables::object;
-
-const REPORT_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The reference tables of this process: entries of the ConfigMaps, and objects in buckets and directories.
 pub(super) struct LocalTables {
@@ -111,7 +108,7 @@ pub(super) async fn start(
                     all = catalog.list(None, usize::MAX);
                     applications.reconcile(&all, |it| reports.get(it)).await;
                 }
-                () = tokio::time::sleep(REPORT_INTERVAL), if !all.is_empty() => {
+                () = tokio::time::sleep(reports.pause(&all, &applications)), if !all.is_empty() => {
                     reports.update(&all, &applications);
                 }
                 _ = &mut stopped => break,

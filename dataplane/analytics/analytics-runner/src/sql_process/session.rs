@@ -90,6 +90,9 @@ impl Session {
         match self.feed(&mut child).await.err()? {
             End::Reported => None,
             End::Source(error) => Some(format!("A stream cannot be read: {error}")),
+            End::Process if process.end() == child_process::ENDED_FOR_MEMORY => {
+                Some("The server has no memory for the query now. Try again later.".to_owned())
+            }
             End::Process => Some(format!(
                 "The query has needed more than {} MiB of memory, or has crashed ({}).",
                 self.settings.memory_bytes >> 20,
@@ -102,7 +105,14 @@ impl Session {
         child.exchange(&Task::Query(self.settings.clone(), self.export), &[]).await?;
         let reader = |name: &StreamName| {
             let (catalog, shards) = (Arc::clone(&self.catalog), self.shards.clone());
-            InputReader::new(catalog, shards, name.clone(), self.from, None)
+            InputReader::new(
+                catalog,
+                shards,
+                name.clone(),
+                self.from,
+                None,
+                self.settings.memory_bytes / self.streams.len(),
+            )
         };
         let mut readers: Vec<InputReader> = self.streams.iter().map(reader).collect();
         let mut reached = UnixMillis(0);

@@ -59,6 +59,36 @@ fn cases_pass_when_each_batch_starts_from_a_checkpoint() {
 }
 
 #[test]
+fn no_result_comes_while_the_engine_is_quiet_and_it_comes_to_rest() {
+    const YEAR_MILLIS: i64 = 365 * 86_400_000;
+    let (mut restless, mut count) = (Vec::new(), 0);
+    for case in cases() {
+        let Ok(prepared) = case.prepare().unwrap() else { continue };
+        let mut engine = prepared.engine(&StateStorage::in_memory()).unwrap();
+        for (at, (_, record)) in prepared.records.iter().enumerate() {
+            prepared.push(&mut engine, &prepared.records[at..=at]);
+            let mut bound = record.time;
+            engine.advance(bound).unwrap();
+            let next = prepared.records.get(at + 1).map_or(bound + YEAR_MILLIS, |it| it.1.time);
+            while bound < next {
+                let quiet = engine.quiet_millis().min(next - bound);
+                if 1 < quiet {
+                    let mut early = engine.advance(bound + quiet - 1).unwrap();
+                    let is_empty = early.all_rows().unwrap().is_empty() && early.errors.is_empty();
+                    assert!(is_empty, "{}: results within {quiet} ms after {bound}", case.id);
+                }
+                // An engine that is never quiet must reach the next record too.
+                bound = next.min(bound + quiet.max(1 + (bound - record.time) / 4));
+                engine.advance(bound).unwrap();
+            }
+        }
+        restless.extend((engine.quiet_millis() < 60_000).then_some(case.id.clone()));
+        count += 1;
+    }
+    assert!(100 < count && restless.is_empty(), "{count} cases, without rest: {restless:?}");
+}
+
+#[test]
 fn refusals_have_the_expected_texts() {
     let refused = cases().filter(|case| case.expected.refused.is_some());
     let warnings: Vec<String> = refused

@@ -7,6 +7,8 @@ use crate::state::{StateError, StatePart, StateResult, StateStorage};
 pub(super) struct MeasuredOperator {
     pub(super) operator: Box<dyn Operator>,
     pub(super) bytes: usize,
+    /// The last bound of any of its inputs.
+    pub(super) bound: i64,
 }
 
 pub(super) struct MemoryBudget {
@@ -19,7 +21,12 @@ pub(super) struct MemoryBudget {
 
 impl MeasuredOperator {
     pub(super) fn new(operator: Box<dyn Operator>) -> MeasuredOperator {
-        MeasuredOperator { operator, bytes: 0 }
+        MeasuredOperator { operator, bytes: 0, bound: i64::MIN }
+    }
+
+    /// How far its input must advance until the operator is due.
+    pub(super) fn quiet_millis(&self) -> i64 {
+        self.operator.due(self.bound).map_or(i64::MAX, |due| due.saturating_sub(self.bound))
     }
 }
 

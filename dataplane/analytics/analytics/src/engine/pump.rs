@@ -1,5 +1,7 @@
 //! A running query: a tree of operators, of which each passes its rows to the next one at once.
 
+use std::iter::successors;
+
 use super::memory::{MeasuredOperator, MemoryBudget};
 use crate::operator::distinct::Distinct;
 use crate::operator::forest::Forest;
@@ -167,6 +169,19 @@ impl Pump {
         self.readers.iter().any(|(read, _)| *read == stream)
     }
 
+    /// Lowers `quiet_millis` for the operators that a moving bound of a stream reaches. True if it also moves that of the pump.
+    pub(super) fn follow_bound(&self, stream: usize, quiet_millis: &mut i64) -> bool {
+        let mut is_moved = false;
+        for (_, input) in self.readers.iter().filter(|(read, _)| *read == stream) {
+            let after = |it: &&RunningOperator| Some(&self.operators[it.next?.operator]);
+            is_moved |= successors(Some(&self.operators[input.operator]), after).all(|it| {
+                *quiet_millis = it.measured.quiet_millis().min(*quiet_millis);
+                it.measured.operator.follows_input()
+            });
+        }
+        is_moved
+    }
+
     /// Processes rows of a stream, and its bound.
     pub(super) fn read(
         &mut self,
@@ -186,6 +201,7 @@ impl Pump {
         for input in inputs {
             let (mut next, mut bound) = (Some(input), bound);
             while let Some(input) = next {
+                chain.operators[input.operator].measured.bound = bound;
                 bound =
                     chain.run(input, |operator, out| operator.advance(input.number, bound, out))?;
                 next = chain.operators[input.operator].next;
@@ -219,7 +235,8 @@ impl Chain<'_> {
         call: impl FnOnce(&mut dyn Operator, &mut dyn Output) -> StateResult<T>,
     ) -> StateResult<T> {
         let (operators, rest) = self.operators.split_at_mut(input.operator);
-        let RunningOperator { measured: MeasuredOperator { operator, bytes }, next } = &mut rest[0];
+        let RunningOperator { measured: MeasuredOperator { operator, bytes, .. }, next } =
+            &mut rest[0];
         let mut out = Chain {
             operators,
             next: *next,

@@ -66,6 +66,7 @@ impl PumpResults<'_> {
     pub(super) fn advance(&mut self, bound: i64, memory: &mut MemoryBudget) -> StateResult {
         let writer = self.writer;
         let (merge, mut out) = self.merge();
+        merge.bound = bound;
         let bound = merge.operator.advance(writer, bound, &mut out)?;
         memory.spill_if_exceeded(&mut merge.operator.state(), &mut merge.bytes)?;
         self.stream.bound = bound;

@@ -29,7 +29,24 @@ impl EventTime {
 
     /// True if event time goes on with the time of the input, which is at `now`.
     pub(super) fn is_silent(self, now: i64) -> bool {
-        self.last.is_some_and(|(_, last)| last.saturating_add(self.silence) < now)
+        self.silence_start().is_some_and(|start| start <= now)
+    }
+
+    /// The first time of the input at which it [is silent](Self::is_silent).
+    pub(super) fn silence_start(self) -> Option<i64> {
+        self.last.map(|(_, last)| last.saturating_add(self.silence).saturating_add(1))
+    }
+
+    /// The time of the input at which event time reaches `event` without further rows.
+    pub(super) fn reaches(self, event: i64) -> Option<i64> {
+        let (latest, last) = self.last?;
+        Some(last.saturating_add(self.silence).saturating_add(event.saturating_sub(latest)))
+    }
+
+    /// The time after `now` at which the [`bound`](Self::bound) stops waiting for a first row.
+    pub(super) fn jump_after(self, now: i64) -> Option<i64> {
+        let jump = self.start?.saturating_add(self.silence);
+        (self.last.is_none() && now < jump).then_some(jump)
     }
 
     /// The event time when the input is at `now`. After a minute without rows it goes on as fast as the time of the input, so

@@ -65,6 +65,10 @@ impl Operator for GroupBy {
         Ok(self.window.as_ref().and_then(|window| window.time).unwrap_or(bound))
     }
 
+    fn due(&self, _: i64) -> Option<i64> {
+        self.window.as_ref()?.end
+    }
+
     fn state(&mut self) -> Vec<&mut dyn StatePart> {
         vec![&mut self.window, &mut self.groups]
     }

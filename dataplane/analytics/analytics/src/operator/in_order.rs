@@ -97,6 +97,10 @@ impl Operator for InOrder {
         self.waiting.emit_before(bound, out).map(|()| bound)
     }
 
+    fn due(&self, _: i64) -> Option<i64> {
+        self.waiting.due()
+    }
+
     fn state(&mut self) -> Vec<&mut dyn StatePart> {
         vec![&mut self.waiting]
     }

@@ -91,6 +91,10 @@ impl Operator for Items {
         Ok(self.end.unwrap_or(bound))
     }
 
+    fn due(&self, _: i64) -> Option<i64> {
+        self.end
+    }
+
     fn state(&mut self) -> Vec<&mut dyn StatePart> {
         vec![&mut self.end, &mut self.counts]
     }

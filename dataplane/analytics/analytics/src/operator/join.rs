@@ -204,6 +204,10 @@ impl Operator for Join {
         self.process(limit, out).map(|()| limit)
     }
 
+    fn due(&self, _: i64) -> Option<i64> {
+        self.sides.iter().filter_map(Side::due).min()
+    }
+
     fn state(&mut self) -> Vec<&mut dyn StatePart> {
         self.sides.iter_mut().flat_map(Side::state).collect()
     }

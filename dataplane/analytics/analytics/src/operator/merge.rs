@@ -54,6 +54,10 @@ impl Operator for Merge {
         }
     }
 
+    fn due(&self, _: i64) -> Option<i64> {
+        self.waiting.iter().filter_map(RowQueue::due).min()
+    }
+
     fn state(&mut self) -> Vec<&mut dyn StatePart> {
         self.waiting
             .iter_mut()

@@ -287,6 +287,10 @@ impl Operator for Matcher {
         self.search.flush(out).map(|()| bound)
     }
 
+    fn due(&self, _: i64) -> Option<i64> {
+        self.deadlines.first_time()
+    }
+
     fn state(&mut self) -> Vec<&mut dyn StatePart> {
         vec![&mut self.partitions, &mut self.deadlines]
     }

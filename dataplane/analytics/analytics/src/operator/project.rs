@@ -110,6 +110,10 @@ impl Operator for Project {
         Ok(if self.time.is_some() { self.reached.bound(bound) } else { bound })
     }
 
+    fn due(&self, bound: i64) -> Option<i64> {
+        self.reached.jump_after(bound)
+    }
+
     fn state(&mut self) -> Vec<&mut dyn StatePart> {
         if self.time.is_some() { vec![&mut self.reached] } else { Vec::new() }
     }

@@ -62,6 +62,12 @@ impl Operator for Reorder {
         self.waiting.emit_before(limit, out).map(|()| limit)
     }
 
+    fn due(&self, bound: i64) -> Option<i64> {
+        let rows =
+            self.waiting.due().and_then(|it| self.reached.reaches(it.saturating_add(self.delay)));
+        rows.or(self.reached.jump_after(bound))
+    }
+
     fn state(&mut self) -> Vec<&mut dyn StatePart> {
         vec![&mut self.reached, &mut self.waiting]
     }

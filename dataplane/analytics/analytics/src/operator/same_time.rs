@@ -55,6 +55,10 @@ impl<F: SameTimeFunction> Operator for SameTime<F> {
         self.emit_before(bound, out).map(|()| bound)
     }
 
+    fn due(&self, _: i64) -> Option<i64> {
+        self.time.map(|time| time.saturating_add(1))
+    }
+
     fn state(&mut self) -> Vec<&mut dyn StatePart> {
         vec![&mut self.time, &mut self.waiting]
     }

@@ -234,6 +234,10 @@ impl Operator for Sessions {
         results.flush(out).map(|()| bound)
     }
 
+    fn due(&self, _: i64) -> Option<i64> {
+        self.open.ends.first_time()
+    }
+
     fn state(&mut self) -> Vec<&mut dyn StatePart> {
         vec![&mut self.open.sessions, &mut self.open.ends]
     }

@@ -88,6 +88,10 @@ impl Operator for Stagger {
         Ok(self.open.ends.first_time().unwrap_or(bound))
     }
 
+    fn due(&self, _: i64) -> Option<i64> {
+        self.open.ends.first_time()
+    }
+
     fn state(&mut self) -> Vec<&mut dyn StatePart> {
         vec![&mut self.open.groups, &mut self.open.ends, &mut self.open.count]
     }

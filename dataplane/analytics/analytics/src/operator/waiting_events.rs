@@ -102,6 +102,12 @@ impl WaitingEvents {
         self.batches.insert(first, (rows, bytes));
     }
 
+    /// The lowest limit that passes on a row.
+    pub(super) fn due(&self) -> Option<i64> {
+        let sorted = self.batches.keys().next().map_or(i64::MAX, |(start, _)| *start);
+        sorted.min(self.recent_start).checked_add(1)
+    }
+
     /// Passes on the rows before `limit`, in the order of their times.
     pub(super) fn emit_before(&mut self, limit: i64, out: &mut dyn Output) -> StateResult {
         if self.recent_start < limit {

@@ -208,6 +208,19 @@ impl Operator for Watermark {
         Ok(self.reached_at(bound))
     }
 
+    fn due(&self, bound: i64) -> Option<i64> {
+        let WatermarkState { recent, latest, .. } = &self.state;
+        let idle = self.slowest.and_then(|slowest| slowest.until.checked_add(1));
+        let settled =
+            recent.front().map(|(arrival, _)| arrival.saturating_add(ARRIVAL_SKEW_MILLIS));
+        let silent = latest.silence_start().filter(|start| self.follows_clock && bound < *start);
+        [idle, settled, silent].into_iter().flatten().min()
+    }
+
+    fn follows_input(&self) -> bool {
+        self.follows_clock
+    }
+
     fn observe(&mut self, event: &SourceEvent) {
         match event {
             SourceEvent::Shard { input, name, keys } if *input == self.settings.input => {

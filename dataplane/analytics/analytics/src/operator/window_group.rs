@@ -103,6 +103,10 @@ impl Operator for GroupWindows {
         Ok(bound)
     }
 
+    fn due(&self, _: i64) -> Option<i64> {
+        self.open.groups.by_end.keys().next().copied()
+    }
+
     fn state(&mut self) -> Vec<&mut dyn StatePart> {
         state(&mut self.open.groups, &mut self.open.distinct)
     }

@@ -139,6 +139,14 @@ impl RowQueue {
         self.rows_from(self.start)
     }
 
+    /// The lowest limit for which [`pop_before`](Self::pop_before) can return a row. It reads no file to find out.
+    pub(crate) fn due(&self) -> Option<i64> {
+        let (first, stored) = self.batches.front()?;
+        let rows = stored.in_memory().or_else(|| self.cache.get(first).map(|rows| &**rows));
+        let time = rows.map(|rows| rows.times.value((self.start - first) as usize));
+        Some(time.map_or(i64::MIN, |time| time.saturating_add(1)))
+    }
+
     /// Removes and returns the rows of the first batch that are before `limit`.
     pub(crate) fn pop_before(&mut self, limit: i64) -> StateResult<Option<Rows>> {
         let Some(rows) = self.front()? else { return Ok(None) };

@@ -33,8 +33,8 @@ const HELD_PAUSE: Duration = Duration::from_secs(2);
 const OTHERS_PAUSE: Duration = Duration::from_secs(10);
 /// The time limit for reading the checkpoint of a shard.
 const CHECKPOINT_TIMEOUT: Duration = Duration::from_secs(5);
-/// The interval for looking for readable shards and updating metrics. The catalog does not report when a closed
-/// shard is completely delivered.
+/// The interval for updating the age of undelivered records, and for looking at shards without a worker. The catalog does not
+/// report when a closed shard is completely delivered.
 const LOOK_PAUSE: Duration = Duration::from_secs(1);
 
 /// A running delivery stream. Dropping it stops it at once.
@@ -136,6 +136,7 @@ impl Workers {
                 tracing::warn!(delivery_stream = %self.pipeline.name, "{}", missing_source(&self.source.stream));
             }
             had_source = stream.is_some();
+            let mut is_idle = self.pipeline.status.oldest().is_none();
             if let Some(stream) = stream {
                 self.switch_to(stream.uid);
                 if self.start.is_none() {
@@ -143,6 +144,10 @@ impl Workers {
                 }
                 self.find_finished(&stream).await;
                 self.start(&stream);
+                is_idle &= self.start.is_some()
+                    && stream.shards.shards().iter().all(|it| {
+                        self.running.contains_key(&it.id) || self.finished.contains(&it.id)
+                    });
             }
             tokio::select! {
                 changed = changes.changed() => if changed.is_err() { return },
@@ -152,7 +157,8 @@ impl Workers {
                     let stream = &self.pipeline.name;
                     tracing::error!(delivery_stream = %stream, "compaction crashed and stops until the delivery stream restarts: {error}");
                 }
-                () = tokio::time::sleep(LOOK_PAUSE) => {}
+                () = tokio::time::sleep(LOOK_PAUSE), if !is_idle => {}
+                () = self.pipeline.status.records_held.notified(), if is_idle => {}
             }
         }
         let now = stopped.wait_for(|stop| *stop == Stop::Now);

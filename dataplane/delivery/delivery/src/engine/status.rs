@@ -7,6 +7,7 @@ use std::time::Duration;
 use model::{Offset, SequenceNumber, ShardId, StreamName, UnixMillis};
 use resources::delivery_stream::Refusals;
 use shard::ShardHandle;
+use tokio::sync::Notify;
 use tokio::time::Instant;
 
 /// The time after which an old failure is no longer reported if there was nothing to deliver.
@@ -45,6 +46,8 @@ pub struct Status {
     check: Mutex<CheckState>,
     mirror_failure: Mutex<Option<DeliveryFailure>>,
     copies: OnceLock<Arc<Status>>,
+    /// Notified when a shard gets an [oldest](Self::oldest) record.
+    pub(crate) records_held: Arc<Notify>,
 }
 
 /// The result of the [checks](super::checks) of the servers.
@@ -62,6 +65,7 @@ pub(crate) struct ShardStatus {
     delivery_stream: String,
     shard: ShardId,
     state: Mutex<State>,
+    records_held: Arc<Notify>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -105,6 +109,7 @@ impl Status {
             delivery_stream: delivery_stream.to_owned(),
             shard,
             state: Mutex::default(),
+            records_held: Arc::clone(&self.records_held),
         };
         let mut shards = self.shards.lock().unwrap_or_else(PoisonError::into_inner);
         Arc::clone(shards.entry(shard).or_insert_with(|| Arc::new(new())))
@@ -241,7 +246,9 @@ impl ShardStatus {
 
     /// Sets the arrival time of the oldest record that was read and is not delivered.
     pub(crate) fn set_oldest(&self, oldest: Option<UnixMillis>) {
-        self.lock().oldest = oldest;
+        if std::mem::replace(&mut self.lock().oldest, oldest).is_none() && oldest.is_some() {
+            self.records_held.notify_one();
+        }
     }
 
     /// Ends the outage. Called when the destination has accepted a record.

@@ -41,8 +41,10 @@ use super::window::{Window, WindowError};
 
 pub(super) const READ_BYTES_MAX: usize = 1 << 20;
 const READ_RECORDS_MAX: usize = 10_000;
-/// The longest time that a read waits for records.
+/// The longest time that a read waits for records while earlier ones are not delivered.
 pub(super) const READ_WAIT: Duration = Duration::from_secs(1);
+/// The same while there are none.
+pub(super) const IDLE_READ_WAIT: Duration = Duration::from_secs(60);
 
 #[derive(Debug)]
 pub(crate) enum WorkerEnd {
@@ -190,7 +192,7 @@ impl Worker {
             let bytes_max = self.pipeline.context.memory.allowance().min(READ_BYTES_MAX);
             let now = Instant::now();
             let left = until.deadline.map(|deadline| deadline.saturating_duration_since(now));
-            let wait = left.map_or(READ_WAIT, |left| left.min(READ_WAIT));
+            let wait = left.map_or(IDLE_READ_WAIT, |left| left.min(READ_WAIT));
             let mut reply = tokio::select! {
                 reply = self.reader.cursor.read(bytes_max, records_max, wait) => reply?,
                 () = stop_requested(&mut self.stopped) => return Ok(Some(WorkerEnd::Stopped)),

@@ -85,6 +85,15 @@ impl Side {
         self.row_bytes
     }
 
+    /// The first bound at which a row is compared, or leaves its window without a match.
+    pub(super) fn due(&self) -> Option<i64> {
+        let unmatched = match (self.plan.is_outer, self.plan.window) {
+            (true, Extent::Millis(length)) => self.links.due().map(|it| it.saturating_add(length)),
+            _ => None,
+        };
+        self.waiting.due().into_iter().chain(unmatched).min()
+    }
+
     /// The number of the next row to compare.
     fn next_number(&self) -> u64 {
         self.links.end() + self.batches.front().map_or(0, |batch| batch.links.len() as u64)

@@ -12,7 +12,9 @@ use tokio::time::Instant;
 
 use crate::engine::pipeline::Pipeline;
 use crate::engine::trigger::Trigger;
-use crate::engine::worker::{READ_BYTES_MAX, READ_WAIT, WorkerEnd, delivery_record};
+use crate::engine::worker::{
+    IDLE_READ_WAIT, READ_BYTES_MAX, READ_WAIT, WorkerEnd, delivery_record,
+};
 
 /// In an event, even an empty record has about this size.
 const RECORD_BYTES_MIN: usize = 512;
@@ -39,9 +41,19 @@ pub(super) fn read_all(
     shard: &Shard,
     cursor: ShardCursor,
 ) -> impl Stream<Item = Result<Page, WorkerEnd>> {
-    stream::unfold(cursor, move |mut cursor| async move {
-        let page = read(pipeline, trigger, shard, &mut cursor).await.transpose()?;
-        Some((page, cursor))
+    // Reads without records move the watermark, which ends the tumbling window of the last record.
+    let window = trigger.settings.rules.tumbling_window;
+    stream::unfold((cursor, None), move |(mut cursor, mut window_end)| async move {
+        let wait = if window_end.is_some() { READ_WAIT } else { IDLE_READ_WAIT };
+        let page = read(pipeline, trigger, shard, &mut cursor, wait).await.transpose()?;
+        if let Ok(Page { records, watermark, .. }) = &page {
+            let of_last = records
+                .last()
+                .zip(window)
+                .map(|(it, window)| it.origin.arrival.saturating_add(window));
+            window_end = of_last.or(window_end).filter(|end| watermark < end);
+        }
+        Some((page, (cursor, window_end)))
     })
 }
 
@@ -50,12 +62,13 @@ async fn read(
     trigger: &Arc<Trigger>,
     shard: &Shard,
     cursor: &mut ShardCursor,
+    wait: Duration,
 ) -> Result<Option<Page>, WorkerEnd> {
     let (start, started) = (cursor.next(), pipeline.context.clock.now());
     let bytes_max = pipeline.context.memory.allowance().min(READ_BYTES_MAX);
     let records_max =
         (bytes_max / RECORD_BYTES_MIN).max(trigger.settings.rules.batch_size as usize);
-    let reply = cursor.read(bytes_max, records_max, READ_WAIT).await?;
+    let reply = cursor.read(bytes_max, records_max, wait).await?;
     let mut records =
         Vec::from_iter(reply.owned_records().map(|record| delivery_record(shard, record)));
     let is_current = reply.progress.commit_end <= cursor.next();
