@@ -96,9 +96,11 @@ ODD_MEDIA = f"(binary_id(e2e::standalone) & {named('^video::unusual_video_', '^v
 DOWNGRADE = modules("standalone", "packs::downgrade")
 RECOVERY_TO_ICEBERG = modules("standalone", "recovery::model::iceberg")
 LONG_RECOVERY = named("none_of_2000_sequences_")
+IN_CGROUP = modules("standalone", "fairness::cgroup")
 STANDALONE = (
     f"(binary_id(e2e::standalone) - {LIBRARIES} - {OFFLINE} - {CAMERAS} - {BROWSERS} - {VIDEO_SDKS} - {AWS_CLI}"
-    f" - {ODD_MEDIA} - {DOWNGRADE} - {REAL_MODELS} - {REAL_FACES} - {RECOVERY_TO_ICEBERG} - {LONG_RECOVERY})"
+    f" - {ODD_MEDIA} - {DOWNGRADE} - {REAL_MODELS} - {REAL_FACES} - {RECOVERY_TO_ICEBERG} - {LONG_RECOVERY}"
+    f" - {IN_CGROUP})"
 )
 MODEL = modules("delivery", "video::model")
 VIDEO_TO_S3 = f"({modules('delivery', 'video')} - {MODEL})"
@@ -172,6 +174,7 @@ CORE = Suite(
         RustTests("crates", CRATES),
         Script("simulator", SIMULATIONS, [COMPILER], [needs.LONG_RUN], minutes_max=150),
         RustTests("standalone", f"{STANDALONE} | {DELIVERY_SMOKE}", [*BASE, ONNX_RUNTIME]),
+        RustTests("fairness", IN_CGROUP, BASE, [needs.ROOT, needs.CGROUPS]),
         # A debug build would take four times as long.
         RustTests("recovery", LONG_RECOVERY, [*BASE, QUICK], [needs.LONG_RUN], programs="quick"),
         on_any_cluster("chart", CHART),

@@ -5,6 +5,7 @@ pub mod bindings;
 mod clients;
 pub mod cluster;
 pub mod destinations;
+pub mod fairness;
 pub mod fault_proxy;
 mod leat;
 pub mod lost_replies;

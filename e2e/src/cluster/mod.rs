@@ -23,6 +23,7 @@ use rustix::process::Signal;
 
 use self::command::{output_of, with_input};
 use self::local::Local;
+pub use self::local::cgroup::MemoryCgroup;
 
 pub use container_image as image;
 

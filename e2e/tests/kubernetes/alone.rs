@@ -2,6 +2,7 @@
 
 pub(crate) mod bindings;
 mod deliveries;
+mod fairness;
 mod flink;
 mod format_level;
 pub(crate) mod helm;

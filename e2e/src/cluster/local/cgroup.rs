@@ -1,4 +1,4 @@
-//! The cgroup of a node's pods. With cgroup v1 it has a directory for each controller, and with v2 a single one.
+//! The cgroups of a node's pods, and of single servers. With cgroup v1 each has a directory for each controller, and with v2 a single one.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -58,6 +58,49 @@ impl Cgroup {
             at += 1;
         }
         folders
+    }
+}
+
+/// A cgroup with a limit of memory, and without swap. It is removed on drop.
+pub struct MemoryCgroup(PathBuf);
+
+impl MemoryCgroup {
+    /// # Errors
+    /// This process may not create cgroups.
+    pub fn create(limit_mib: usize) -> anyhow::Result<MemoryCgroup> {
+        let limit = (limit_mib << 20).to_string();
+        let (root, file, swap_file) = match is_v2() {
+            true => (Path::new(MOUNT).to_owned(), "memory.max", "memory.swap.max"),
+            false => {
+                (Path::new(MOUNT).join("memory"), "memory.limit_in_bytes", "memory.swappiness")
+            }
+        };
+        let group = MemoryCgroup(root.join(format!("leat-test-{}", std::process::id())));
+        fs::create_dir(&group.0).with_context(|| format!("create {}", group.0.display()))?;
+        fs::write(group.0.join(file), limit)?;
+        // A kernel without swap lacks this file.
+        let _ = fs::write(group.0.join(swap_file), "0");
+        Ok(group)
+    }
+
+    /// The command with which a shell joins the group.
+    #[must_use]
+    pub fn join_command(&self) -> String {
+        format!("echo $$ >{}/cgroup.procs", self.0.display())
+    }
+
+    /// The number of processes that the kernel has killed for lack of memory.
+    #[must_use]
+    pub fn kills(&self) -> Option<u32> {
+        let file = if is_v2() { "memory.events" } else { "memory.oom_control" };
+        let text = fs::read_to_string(self.0.join(file)).ok()?;
+        text.lines().find_map(|line| line.strip_prefix("oom_kill ")?.parse().ok())
+    }
+}
+
+impl Drop for MemoryCgroup {
+    fn drop(&mut self) {
+        let _ = fs::remove_dir(&self.0);
     }
 }
 

@@ -8,7 +8,7 @@
 //! overcommitment, reaction to a panic).
 
 mod binaries;
-mod cgroup;
+pub(crate) mod cgroup;
 mod control;
 mod network;
 mod node;

@@ -16,7 +16,12 @@ pub(crate) struct ChangedValues;
 impl ChangedValues {
     /// Upgrades the installation with a file of values, and waits until only its new pods run.
     pub(crate) fn upgrade(values: &str) -> ChangedValues {
-        let selector = "app.kubernetes.io/component in (gateway,operator)";
+        ChangedValues::upgrade_of("gateway,operator", values)
+    }
+
+    /// The same for values that replace only the pods of these components.
+    pub(crate) fn upgrade_of(components: &str, values: &str) -> ChangedValues {
+        let selector = &format!("app.kubernetes.io/component in ({components})");
         let old_pods = kubectl(&["get", "pods", "-o", "name", "-l", selector]);
         let (changed, chart) = (ChangedValues, leat::chart());
         helm(&[

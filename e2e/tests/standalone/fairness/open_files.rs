@@ -1,16 +1,15 @@
 //! Neither shards nor connections take the open files that other streams need.
 
-use std::fs::{self, Permissions};
-use std::os::unix::fs::PermissionsExt;
 use std::time::{Duration, Instant};
 
+use e2e::Leat;
 use e2e::cluster::wait;
-use e2e::{Leat, Start};
+use e2e::fairness::{Server, TICK};
 use rustix::process::{Pid, Resource, Rlimit, prlimit};
 use serde_json::json;
 use tokio::time::sleep;
 
-use super::{Call, TICK, put};
+use super::start_limited;
 use crate::commands::{resource, run};
 use crate::directory::files_in;
 
@@ -21,22 +20,15 @@ fn start(directory: &tempfile::TempDir) -> Leat {
 }
 
 fn start_with(directory: &tempfile::TempDir, yaml: &str) -> Leat {
-    let program = directory.path().join("limited");
-    let script =
-        format!("#!/bin/sh\nulimit -n {FILES_MAX}\nexec '{}' \"$@\"\n", e2e::program().display());
-    fs::write(&program, script).unwrap();
-    fs::set_permissions(&program, Permissions::from_mode(0o755)).unwrap();
-    let manifest = directory.path().join("resources.yaml");
-    fs::write(&manifest, yaml).unwrap();
-    let start = Start::on(&directory.path().join("data")).with(&["-f", manifest.to_str().unwrap()]);
-    Leat::start(&Start { program, ..start }).unwrap()
+    start_limited(directory, &format!("ulimit -n {FILES_MAX}"), yaml, &[])
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn too_many_shards_are_refused_and_idle_connections_make_room() {
     let directory = tempfile::tempdir().unwrap();
     let leat = start(&directory);
-    let create = Call::new(&leat, "CreateStream", &json!({"StreamName": "wide", "ShardCount": 45}));
+    let create = Server::of(&leat, "any")
+        .call("CreateStream", &json!({"StreamName": "wide", "ShardCount": 45}));
     let (_, refusal) = create.send_on(&mut create.open().await).await;
     assert_eq!(refusal["__type"], "LimitExceededException");
     let why = "the server has 20 shards, including closed ones, and 45 more need a limit of 260 open files; raise it from 256";
@@ -47,7 +39,7 @@ async fn too_many_shards_are_refused_and_idle_connections_make_room() {
     assert!(reshard.as_ref().unwrap_err().contains(why), "{reshard:?}");
     run(&leat, "apply -f -", &resource("Stream", "wide", "{shardCount: 44}")).unwrap();
 
-    let (produce, mut idle) = (put(&leat, "orders", 200, 10_000), Vec::new());
+    let (produce, mut idle) = (Server::of(&leat, "any").put("orders", 200, 10_000), Vec::new());
     for _ in 0..FILES_MAX {
         idle.push(produce.connect().await);
     }
@@ -68,7 +60,7 @@ async fn a_shard_without_open_files_says_so_and_goes_on_when_there_are_some() {
         let limit = Rlimit { current: Some(files), maximum: Some(FILES_MAX) };
         prlimit(Pid::from_raw(leat.pid().cast_signed()), Resource::Nofile, limit).unwrap();
     };
-    let produce = put(&leat, "orders", 200, 10_000);
+    let produce = Server::of(&leat, "any").put("orders", 200, 10_000);
     let mut connection = produce.open().await;
     let mut write_until = async |is_expected: &dyn Fn(&str) -> bool| {
         let started = Instant::now();
@@ -107,7 +99,10 @@ async fn a_server_starts_and_delivers_although_its_manifests_want_too_many_shard
     let streams = run(&leat, "get streams", "").unwrap();
     assert!(streams.contains("48h") && !streams.contains("wide"), "{streams}");
     let batch = json!({"DeliveryStreamName": "lake", "Records": [{"Data": "YQ=="}]});
-    assert_eq!(Call::new(&leat, "PutRecordBatch", &batch).send().await["FailedPutCount"], 0);
+    assert_eq!(
+        Server::of(&leat, "any").call("firehose:PutRecordBatch", &batch).send().await["FailedPutCount"],
+        0
+    );
     let is_delivered = || Ok(files_in(&directory.path().join("data/files/lake")).pop());
     wait("the delivery", Duration::from_secs(60), is_delivered).unwrap();
     let log = leat.stop().unwrap();
