@@ -38,7 +38,7 @@ struct Entry {
     parties: Parties,
     expected: usize,
     held: usize,
-    /// The lane for its size, until it holds memory. Then it stays in the lane that has this memory.
+    /// The lane for its size, until it holds memory. Then the lane that has this memory.
     lane: usize,
     /// The size to which the claim waits to grow.
     wanted: Option<(usize, oneshot::Sender<()>)>,
@@ -109,7 +109,11 @@ impl Ledger {
         entry.has_grown = true;
         let entry = &self.entries[&id];
         if let Some(lane) = self.find_lane(entry, self.awaited_lanes()) {
+            let has_moved = 0 < entry.held && lane != entry.lane;
             self.hold(id, lane, bytes);
+            if has_moved {
+                self.admit_waiting();
+            }
             return Growth::Done;
         }
         // The uploads on a connection of HTTP/2 share its window. The unread bytes of one that waits would stop the others.
@@ -288,25 +292,28 @@ impl Ledger {
         awaited
     }
 
-    /// A claim that has begun goes on even in a closed lane, because those that wait there may need it to finish.
+    /// A claim that has begun goes on even in a closed lane, because those that wait there may need it to finish. It can also
+    /// move to a larger lane, because more claims can begin in a lane than can finish there.
     fn lanes_for(&self, entry: &Entry, closed: [bool; LANES.len()]) -> impl Iterator<Item = usize> {
         let (own, has_begun) = (entry.lane, 0 < entry.held);
-        (own..self.lanes.len()).filter(move |at| if has_begun { *at == own } else { !closed[*at] })
+        (own..self.lanes.len()).filter(move |at| has_begun && *at == own || !closed[*at])
     }
 
     /// The first lane with room for the whole expected size. A claim that is larger than its lane runs alone in it.
     fn find_lane(&self, entry: &Entry, closed: [bool; LANES.len()]) -> Option<usize> {
         self.lanes_for(entry, closed).find(|at| {
-            let others = self.lanes[*at].used - entry.held;
+            let others = self.lanes[*at].used - if *at == entry.lane { entry.held } else { 0 };
             others == 0 || others + entry.expected <= self.lanes[*at].capacity
         })
     }
 
     fn hold(&mut self, id: ClaimId, lane: usize, bytes: usize) {
         let entry = self.entry(id);
-        let (added, parties) = (bytes.saturating_sub(entry.held), entry.parties);
-        (entry.lane, entry.held) = (lane, entry.held + added);
-        self.lanes[lane].used += added;
+        let Entry { lane: earlier, held, parties, .. } = *entry;
+        let added = bytes.saturating_sub(held);
+        (entry.lane, entry.held) = (lane, held + added);
+        self.lanes[earlier].used -= held;
+        self.lanes[lane].used += held + added;
         for party in parties {
             *self.held_by.entry(party).or_default() += added;
         }

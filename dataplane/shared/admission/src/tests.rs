@@ -79,6 +79,16 @@ async fn an_announced_size_takes_no_memory_and_slow_uploads_finish() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn slow_uploads_that_outgrow_their_lane_go_on_in_a_larger_one() {
+    for (count, bytes) in [(12, 4 * MIB), (100, 512 * KIB)] {
+        let (budget, started) = (budget(), Instant::now());
+        let uploads = (0..count).map(|_| upload(budget.clone(), anybody(), bytes, bytes / 32));
+        assert!(JoinSet::from_iter(uploads).join_all().await.iter().all(Result::is_ok));
+        assert_eq!(started.elapsed(), 32 * SECOND);
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn small_claims_pass_large_ones_and_cannot_starve_them() {
     let budget = budget();
     let large = budget.reserve(&anybody(), 40 * MIB).await.unwrap();

@@ -17,11 +17,16 @@ async fn ordinary_clients_get_every_answer_beside_clients_that_stall_trickle_or_
     fixture.namespace.apply(&streams_yaml().replace("spec: {", limit)).unwrap();
     fixture.kubectl(&["wait", "--for=condition=Ready", "streams", "--all", "--timeout=300s"]);
 
-    let address = installed().endpoint.trim_start_matches("http://").to_owned();
+    // The operator can have been restarted by the outage of an earlier test.
+    let restarted = || {
+        [NAMESPACE, fixture.namespace.name()].map(|namespace| {
+            let ids = "jsonpath={..lastState.terminated.containerID}";
+            installed().cluster.kubectl(&["get", "pods", "-n", namespace, "-o", ids]).unwrap()
+        })
+    };
+    let (before, address) = (restarted(), installed().endpoint.replace("http://", ""));
     check(&Server { address, key: fixture.key.clone() }).await;
-    for namespace in [NAMESPACE, fixture.namespace.name()] {
-        let get = ["get", "pods", "-n", namespace, "-o", "jsonpath={..restartCount}"];
-        let restarts = installed().cluster.kubectl(&get).unwrap();
-        assert!(restarts.split(' ').all(|count| count == "0"), "{namespace}: {restarts}");
+    for (before, after) in before.iter().zip(restarted()) {
+        assert!(after.split_whitespace().all(|id| before.contains(id)), "{before} | {after}");
     }
 }
