@@ -16,6 +16,9 @@ fn main() {
     // Pages must not be smaller than those of the system, which can have 64 KiB on other processors.
     if env::var("CARGO_CFG_TARGET_ARCH").is_ok_and(|arch| arch == "x86_64") {
         build.define("MI_ARENA_SLICE_SHIFT", "14");
+        // Blocks of this size in KiB go back to the kernel at once. The default would shrink with the pages, to less than a
+        // response of GetRecords, which would then have a page fault for each 4 KiB.
+        build.define("MI_DEFAULT_ARENA_PURGE_IMMEDIATE_SIZE", "32768");
     }
     build.link_lib_modifier("+whole-archive").compile("mimalloc_small_pages");
 }

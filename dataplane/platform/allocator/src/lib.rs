@@ -41,4 +41,18 @@ mod tests {
             assert_ne!(first.as_ptr().addr().abs_diff(second.as_ptr().addr()), BLOCK_BYTES);
         }
     }
+
+    #[test]
+    fn the_memory_of_the_largest_response_is_used_again() {
+        let page_faults = || {
+            let stat = std::fs::read_to_string("/proc/thread-self/stat").unwrap();
+            stat.rsplit(')').next().unwrap().split(' ').nth(8).unwrap().parse::<u64>().unwrap()
+        };
+        let faults = [(); 9].map(|()| {
+            let before = page_faults();
+            drop(std::hint::black_box(vec![1_u8; 15 << 20]));
+            page_faults() - before
+        });
+        assert!(0 < faults[0] && faults.contains(&0), "{faults:?}");
+    }
 }
