@@ -2,7 +2,9 @@
 
 use std::fs;
 use std::path::Path;
+use std::time::Duration;
 
+use e2e::cluster::wait;
 use e2e::{Leat, Start};
 
 use crate::clients::rust_sdk;
@@ -83,4 +85,18 @@ async fn the_journal_begins_with_format_level_4() {
     wait_for_metric(&leat, "leat_journal_commits_total");
     leat.kill();
     assert_eq!(read(directory.path()).await.len(), 2 * RECORDS);
+}
+
+#[tokio::test]
+async fn the_records_of_a_deleted_stream_leave_the_disk_while_the_server_runs() {
+    let directory = tempfile::tempdir().unwrap();
+    let record = crash(&Start::on(directory.path())).await.remove(RECORDS / 2);
+    let is_stored = || {
+        let mut files = files_in(directory.path()).into_iter().flat_map(fs::read);
+        files.any(|file| String::from_utf8_lossy(&file).contains(&record))
+    };
+    assert!(is_stored());
+    let leat = Leat::start(&Start::on(directory.path())).unwrap();
+    run(&leat, "delete stream clicks --yes", "").unwrap();
+    wait("the erasure", Duration::from_secs(30), || Ok((!is_stored()).then_some(()))).unwrap();
 }

@@ -50,7 +50,7 @@ impl<S: Storage> Writer<S> {
     }
 
     /// Continues in a segment of the smallest size.
-    async fn seal(&mut self) -> Result<(), LogAppendError> {
+    pub(crate) async fn seal(&mut self) -> Result<(), LogAppendError> {
         self.write_back().await?;
         self.preparer.discard().await.map_err(LogAppendError::NextSegment)?;
         let previous = self.state().active().as_previous();

@@ -109,6 +109,8 @@ enum Query {
         name: LogName,
         reply: oneshot::Sender<io::Result<Vec<(Token, Slot)>>>,
     },
+    /// A log has been deleted, so its records must leave the files.
+    Erase,
     Close(oneshot::Sender<()>),
 }
 
@@ -118,14 +120,15 @@ impl Journal {
         &self.shared.statistics
     }
 
-    /// Drops the entries of a log whose files have been deleted.
+    /// Drops the entries of a log whose files have been deleted. They leave the journal's files within seconds.
     pub async fn forget(&self, directory: &Path) {
         // The slots of an unreadable journal stay, and only take space.
         let slots = self.find(None, &self.name_of(directory)).await.unwrap_or_default();
         slots.into_iter().for_each(|(token, _)| self.release(token));
+        self.send(Request::Query(Query::Erase));
     }
 
-    /// Writes a durable mark, and ends the task.
+    /// Erases the entries that no log needs, writes a durable mark, and ends the task.
     pub async fn close(&self) {
         let (reply, closed) = oneshot::channel();
         self.send(Request::Query(Query::Close(reply)));

@@ -120,6 +120,16 @@ impl<S: Storage> Writer<S> {
         Ok(self.state().start_offset())
     }
 
+    /// Removes the segments before segment `number`, as far as the trim limit allows. Their files are not recycled, because
+    /// those would keep their content.
+    pub(crate) async fn erase_before(&mut self, number: u64) -> Result<(), TrimError> {
+        let is_earlier = |writer: &Self| writer.state().oldest().number < number;
+        while is_earlier(self) && self.remove_oldest().await? {
+            self.preparer.discard().await.map_err(failed("removing a segment failed"))?;
+        }
+        self.finish_removal().await
+    }
+
     /// Removes all entries after `index`, durably. No reader may have received any of them.
     ///
     /// # Errors

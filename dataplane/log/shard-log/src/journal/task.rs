@@ -2,6 +2,9 @@
 //!
 //! The journal stays small without the help of the logs: it copies the slots that still begin in its oldest segment, and then
 //! trims that segment. Busy logs have written back by then.
+//!
+//! Segments keep the entries that no slot needs, and so do recycled files. An *erasure* therefore begins a segment in a new file,
+//! and removes the earlier ones in the same way.
 
 use std::collections::VecDeque;
 use std::error::Error;
@@ -36,6 +39,11 @@ const SIZE_FACTOR: u64 = 3;
 const IDLE_BEFORE_MARK: Duration = Duration::from_secs(1);
 /// A slow disk waits for this many times its last flush instead, because commits have to wait for a mark.
 const FLUSHES_BEFORE_MARK: u32 = 20;
+/// The logs of a deleted stream share one erasure.
+const ERASURE_AFTER_DELETION: Duration = Duration::from_secs(2);
+/// For records that expire, and for deletions whose erasure was ended by a crash.
+const ERASURE_AFTER_WRITE: Duration = Duration::from_mins(30);
+const ERASURE_AFTER_FAILURE: Duration = Duration::from_mins(1);
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
 /// The task of a [`Journal`] before it runs.
@@ -56,6 +64,10 @@ struct Running<S: Storage> {
     checked_segment: u64,
     /// While it is set, the slots that need this entry or an earlier one are being copied.
     copy_until: Option<u64>,
+    /// The time of the next erasure. `None` if nothing has been written since the last one.
+    erase_at: Option<Instant>,
+    /// The segment that the current erasure has begun.
+    erase_before: Option<u64>,
     /// The reason, and the time of the next attempt.
     failure: Option<(String, Instant)>,
 }
@@ -103,12 +115,15 @@ impl JournalTask {
             durable_index: 0,
             checked_segment: 0,
             copy_until: None,
+            erase_at: None,
+            erase_before: None,
             failure: None,
         };
         let (mut queue, mut mark_after) = (VecDeque::new(), Duration::MAX);
         let closed = loop {
+            let until_erasure = journal.erase_when_due().await;
             if queue.is_empty() && journal.copy_until.is_none() {
-                match timeout(mark_after, requests.recv()).await {
+                match timeout(mark_after.min(until_erasure), requests.recv()).await {
                     Ok(Some(request)) => queue.push_back(request),
                     Ok(None) => break None,
                     Err(_) => {
@@ -125,6 +140,9 @@ impl JournalTask {
                 Some(Request::Query(Query::Find { token, name, reply })) => {
                     let _ = reply.send(journal.slots().map(|slots| slots.find(token, &name)));
                 }
+                Some(Request::Query(Query::Erase)) => {
+                    journal.hasten_erasure(ERASURE_AFTER_DELETION)
+                }
                 _ => {
                     let started = Instant::now();
                     journal.flush(&mut queue).await;
@@ -132,6 +150,11 @@ impl JournalTask {
                 }
             }
         };
+        journal.hasten_erasure(Duration::ZERO);
+        journal.erase_when_due().await;
+        while journal.copy_until.is_some() {
+            journal.flush(&mut VecDeque::new()).await;
+        }
         journal.mark().await;
         if let Some(log) = journal.log.take() {
             log.writer.abandon().await;
@@ -151,6 +174,9 @@ impl<S: Storage> Running<S> {
         match Box::pin(self.files.load()).await {
             Ok((log, slots)) => {
                 self.durable_index = log.as_ref().map_or(0, |log| log.writer.durable_index());
+                if log.as_ref().is_some_and(|log| log.reader.base().index < self.durable_index) {
+                    self.plan_erasure();
+                }
                 (self.log, self.slots, self.failure) = (log, Some(slots), None);
                 self.reopen().await;
                 self.publish_sizes();
@@ -239,11 +265,43 @@ impl<S: Storage> Running<S> {
         let is_durable = self.check(written).await;
         if is_durable {
             self.durable_index += 1;
+            self.plan_erasure();
             if self.failure.take().is_some() {
                 tracing::info!(directory = %self.files.directory.display(), "the journal works again");
             }
         }
         is_durable
+    }
+
+    fn plan_erasure(&mut self) {
+        self.erase_at.get_or_insert_with(|| Instant::now() + ERASURE_AFTER_WRITE);
+    }
+
+    fn hasten_erasure(&mut self, delay: Duration) {
+        self.erase_at = self.erase_at.map(|at| at.min(Instant::now() + delay));
+    }
+
+    /// Begins an erasure if it is due, and returns the time until the next one.
+    async fn erase_when_due(&mut self) -> Duration {
+        if self.erase_at.take_if(|at| *at <= Instant::now()).is_some() {
+            Box::pin(self.begin_erasure()).await;
+        }
+        self.erase_at.map_or(Duration::MAX, |at| at.saturating_duration_since(Instant::now()))
+    }
+
+    async fn begin_erasure(&mut self) {
+        self.reopen().await;
+        if let Some(Opened { writer, .. }) = &mut self.log {
+            writer.confirm_image(self.durable_index);
+            let sealed = writer.seal().await;
+            let active = writer.state().active().number;
+            if self.check(sealed).await {
+                self.erase_before = Some(active);
+                self.shrink().await;
+                return self.publish_sizes();
+            }
+        }
+        self.erase_at = Some(Instant::now() + ERASURE_AFTER_FAILURE);
     }
 
     /// Trims the journal, and chooses the slots to copy if that is not enough. Right after a new segment has begun, the next
@@ -255,12 +313,17 @@ impl<S: Storage> Running<S> {
         let bytes_max = slots.bytes() as u64 * SIZE_FACTOR;
         let needed = slots.first_index().filter(|_| !is_planted(Bug::TrimJournalEarly));
         writer.set_trim_limit(needed.map_or(u64::MAX, |index| index - 1));
-        let trimmed = writer.trim_to_size(bytes_max, None).await;
+        let trimmed = match self.erase_before {
+            Some(segment) => writer.erase_before(segment).await,
+            None => writer.trim_to_size(bytes_max, None).await.map(drop),
+        };
         let state = writer.state();
-        let is_too_large = 1 < state.segments.len() && bytes_max < state.size_bytes();
+        self.erase_before.take_if(|segment| trimmed.is_ok() && *segment <= state.oldest().number);
+        let is_too_large = self.erase_before.is_some() || bytes_max < state.size_bytes();
+        let must_trim = 1 < state.segments.len() && is_too_large;
         let oldest_end = state.oldest().end.index;
         self.copy_until =
-            (is_too_large && needed.is_some_and(|index| index <= oldest_end)).then_some(oldest_end);
+            (must_trim && needed.is_some_and(|index| index <= oldest_end)).then_some(oldest_end);
         self.checked_segment = if self.copy_until.is_some() { 0 } else { state.active().number };
         if let Err(error) = trimmed {
             tracing::warn!(directory = %self.files.directory.display(), error = describe(&error), "trimming the journal failed, will retry");

@@ -254,3 +254,51 @@ fn the_remains_of_a_torn_write_do_not_pass_for_a_write_back() {
         assert_eq!(open(OpenMode::Existing).await.unwrap().reader.durable_end(), Offset(3));
     });
 }
+
+fn is_in_journal(sim: &Sim, data: &[u8]) -> bool {
+    let files = sim.files(Path::new(JOURNAL));
+    files.values().any(|file| file.windows(data.len()).any(|it| it == data))
+}
+
+#[test]
+fn records_leave_the_journal_after_a_deletion_after_some_time_and_at_a_stop() {
+    on_log_thread(async {
+        let mut run = attached().await;
+        let (sim, journal) = (run.sim.clone(), run.journal.clone().unwrap());
+        // With many commits, recycled files have them too.
+        for (number, (commits, event)) in
+            (1..).zip([(3, "delete"), (99, "delete"), (3, "wait"), (3, "stop")])
+        {
+            let mut log = open_other(&sim, &journal, number).await;
+            for _ in 0..commits {
+                commit(&mut log, b"personal data").await;
+            }
+            log.writer.close().await.unwrap();
+            assert!(is_in_journal(&sim, b"personal data"));
+            match event {
+                "delete" => journal.forget(&other_directory(number)).await,
+                "wait" => sleep(Duration::from_mins(30)).await,
+                _ => journal.close().await,
+            }
+            sleep(2 * PAUSE).await;
+            assert!(!is_in_journal(&sim, b"personal data"), "{commits} commits, {event}");
+            assert_eq!(open_again(&sim.snapshot()).await.unwrap().reader.durable_end(), Offset(10));
+        }
+        run.recover().await;
+    });
+}
+
+#[test]
+fn other_logs_lose_nothing_by_a_power_failure_at_any_operation_of_an_erasure() {
+    let crashes_at = async |operation| {
+        let mut run = attached().await;
+        run.sim.crash_at(run.sim.operations() + operation);
+        run.journal.as_ref().unwrap().forget(&other_directory(1)).await;
+        sleep(2 * PAUSE).await;
+        let is_crashed = run.sim.is_crashed();
+        run.recover().await;
+        is_crashed
+    };
+    let operations = (0..).take_while(|operation| on_log_thread(crashes_at(*operation))).count();
+    assert!(10 < operations, "{operations}");
+}
