@@ -78,6 +78,9 @@ egress:
   # Certificate authorities to trust beside those of the system, in PEM.
   caCertificates: ""
 
+# True to decode video and run models on nodes without seccomp. A producer's media could then attack the pod.
+decodeWithoutSandbox: false
+
 # True for OpenShift: no pod names a user or a group, so that the cluster can assign them.
 clusterAssignsUserIds: false
 

@@ -16,8 +16,10 @@ use telemetry::LogFormat;
 
 use crate::controllers::stream::Pace;
 
-/// The environment variables that the operator passes on to the pods that connect to destinations.
-const EGRESS_VARIABLES: [&str; 3] = ["LEAT_PROXY", "LEAT_NO_PROXY", "LEAT_CA_CERTIFICATES"];
+/// The environment variables that the operator passes on to the pods that connect to destinations. Those of
+/// video streams are among them.
+const EGRESS_VARIABLES: [&str; 4] =
+    ["LEAT_PROXY", "LEAT_NO_PROXY", "LEAT_CA_CERTIFICATES", "LEAT_DECODE_WITHOUT_SANDBOX"];
 
 /// The Kubernetes operator of Leat.
 #[derive(Parser)]

@@ -104,6 +104,10 @@ leat-tls
   value: {{ toJson $default | quote }}
 {{- end }}
 {{- end }}
+{{- if .Values.decodeWithoutSandbox }}
+- name: LEAT_DECODE_WITHOUT_SANDBOX
+  value: "true"
+{{- end }}
 {{- with .Values.egress }}
 {{- if .proxy }}
 - name: LEAT_PROXY

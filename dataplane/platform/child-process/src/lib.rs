@@ -17,7 +17,7 @@ use rustix::process::{
 };
 
 pub use memory::end_largest_above;
-pub use sandbox::restrict_system_calls;
+pub use sandbox::{check_sandbox, enter_sandbox};
 pub use socket::Socket;
 
 /// The [end](Process::end) of a process that [`end_largest_above`] has stopped.
@@ -31,6 +31,7 @@ pub fn own_command(name: &str) -> Command {
     command.arg0("leat").arg(name).env_clear();
     // By default the allocator reserves as much at once as the process may have in all.
     command.env("MIMALLOC_ARENA_RESERVE", "64MiB");
+    command.envs(std::env::var_os(sandbox::WAIVER).map(|value| (sandbox::WAIVER, value)));
     command
 }
 

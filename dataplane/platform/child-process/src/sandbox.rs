@@ -1,6 +1,7 @@
 //! The filter of system calls that a child process puts on itself before it reads bytes that nobody trusts.
 
 use std::collections::BTreeMap;
+use std::io;
 use std::os::fd::{AsRawFd, BorrowedFd};
 
 use seccompiler::{
@@ -39,11 +40,45 @@ const THREAD_CALLS: [libc::c_long; 8] = [
     libc::SYS_set_robust_list,
 ];
 
+/// The environment variable that allows processes without the filter, if it is `true`.
+pub(crate) const WAIVER: &str = "LEAT_DECODE_WITHOUT_SANDBOX";
+
+/// Tells a server whether its child processes can [enter the sandbox](enter_sandbox).
+///
+/// # Errors
+/// They cannot. The message is for people.
+pub fn check_sandbox() -> io::Result<()> {
+    // A filter stays until its thread ends.
+    let probe = || {
+        let (allow, processor) = (SeccompAction::Allow, std::env::consts::ARCH.try_into()?);
+        let filter = SeccompFilter::new(BTreeMap::new(), allow, SeccompAction::Trap, processor)?;
+        seccompiler::apply_filter(&BpfProgram::try_from(filter)?)
+    };
+    let probed = std::thread::Builder::new().spawn(probe)?.join();
+    unless_waived(probed.unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
+}
+
 /// From here on, all threads can only compute, read standard input and write `output`. All else fails with `EPERM`.
 ///
 /// # Errors
-/// The system has no seccomp.
-pub fn restrict_system_calls(output: BorrowedFd<'_>) -> Result<(), seccompiler::Error> {
+/// The system has no seccomp, and the user has not accepted that. The process must end.
+pub fn enter_sandbox(output: BorrowedFd<'_>) -> io::Result<()> {
+    unless_waived(restrict_system_calls(output))
+}
+
+fn unless_waived(restricted: Result<(), seccompiler::Error>) -> io::Result<()> {
+    match restricted {
+        Err(why) if !std::env::var(WAIVER).is_ok_and(|value| value == "true") => {
+            Err(io::Error::other(format!(
+                "the sandbox for decoders and models needs seccomp, which this system lacks ({why}); to run them without \
+                 it, set {WAIVER}=true, or the chart's decodeWithoutSandbox"
+            )))
+        }
+        _ => Ok(()),
+    }
+}
+
+fn restrict_system_calls(output: BorrowedFd<'_>) -> Result<(), seccompiler::Error> {
     let only_with = |argument: u8, comparison, value: i32| {
         let value = value.cast_unsigned().into();
         let condition =
@@ -69,7 +104,6 @@ pub fn restrict_system_calls(output: BorrowedFd<'_>) -> Result<(), seccompiler::
 
 #[cfg(test)]
 mod tests {
-    use std::io;
     use std::net::TcpListener;
     use std::os::fd::AsFd;
     use std::process::Command;
@@ -83,10 +117,11 @@ mod tests {
     #[test]
     fn a_restricted_process_has_no_files_sockets_programs_or_much_memory() {
         if std::env::var_os(IN_CHILD).is_none() {
+            check_sandbox().unwrap();
             let mut child = Command::new(std::env::current_exe().unwrap());
             let output = child.arg("a_restricted_process").env(IN_CHILD, "1").output().unwrap();
             let printed = String::from_utf8_lossy(&output.stdout);
-            assert!(printed.contains(&format!("{:?}", [true; 8])), "{printed}");
+            assert!(printed.contains(&format!("{:?}", [true; 9])), "{printed}");
             return;
         }
         let inherited = std::fs::File::open("/proc/self/status").unwrap();
@@ -98,7 +133,7 @@ mod tests {
             std::fs::read("/proc/self/environ")
         });
         start.send(()).unwrap();
-        restrict_system_calls(io::stdout().as_fd()).unwrap();
+        enter_sandbox(io::stdout().as_fd()).unwrap();
         let is_refused = |error: io::Error| error.kind() == io::ErrorKind::PermissionDenied;
         let has_memory = |bytes: u64| Vec::<u8>::new().try_reserve(bytes as usize).is_ok();
         let seen = [
@@ -110,6 +145,8 @@ mod tests {
             rustix::process::test_kill_process(parent).is_err_and(|it| is_refused(it.into())),
             !has_memory(MEMORY_BYTES_MAX / 4 * 3),
             has_memory(MEMORY_BYTES_MAX / 2),
+            // The filter makes this a system without seccomp.
+            enter_sandbox(io::stdout().as_fd()).is_err_and(|it| it.to_string().contains(WAIVER)),
         ];
         io::Write::write_all(&mut io::stdout(), format!("{seen:?}\n").as_bytes()).unwrap();
         std::process::exit(0);

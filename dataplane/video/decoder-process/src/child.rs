@@ -27,9 +27,7 @@ pub fn serve(available_bytes: u64) -> io::Result<()> {
     // A quarter of the memory stays for the server, because Kubernetes kills all processes of a container that exceeds its
     // limit. The server ends a slow process: the limit on processor time is for one whose server was killed.
     child_process::limit_resources(MEMORY_BYTES_MAX.min(available_bytes / 4 * 3), TIME_MAX)?;
-    if let Err(why) = child_process::restrict_system_calls(output.get_ref().as_fd()) {
-        message::write(&mut output, &Reply::Unrestricted(why.to_string()))?;
-    }
+    child_process::enter_sandbox(output.get_ref().as_fd())?;
     let mut input = io::stdin().lock();
     let mut decoder = Decoder::default();
     loop {

@@ -16,5 +16,6 @@ mod message;
 mod process;
 
 pub use child::serve;
+pub use child_process::check_sandbox;
 pub use decode::{Decoder, photo, sound};
 pub use process::{COMMAND, DecodeError};

@@ -33,8 +33,6 @@ impl Job {
 
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) enum Reply {
-    /// The system cannot restrict the system calls of the process, for this reason.
-    Unrestricted(String),
     /// The planes Y, U and V follow it.
     Picture { time_ms: i64, width: u32, height: u32, matrix: u8, is_full_range: bool },
     /// The photo has too many pixels.

@@ -2,7 +2,6 @@
 
 use std::io::{self, BufReader, Write};
 use std::process::Command;
-use std::sync::Once;
 use std::time::{Duration, Instant};
 
 use child_process::{Process, Socket, message, own_command};
@@ -45,6 +44,7 @@ impl Program {
     }
 
     pub(crate) fn start(self) -> Result<Running, DecodeError> {
+        child_process::check_sandbox().map_err(DecodeError::Start)?;
         let (process, stream) = Process::start(self.command).map_err(DecodeError::Start)?;
         let socket = BufReader::new(Socket { stream, time_left: self.time_max });
         Ok(Running { process, socket, time_max: self.time_max, worked: Duration::ZERO })
@@ -81,7 +81,6 @@ impl Running {
             loop {
                 match message::read(socket, REPLY_BYTES_MAX)? {
                     Reply::End(end) => return Ok(end),
-                    Reply::Unrestricted(why) => warn_unrestricted(&why),
                     reply => each(reply, socket)?,
                 }
             }
@@ -98,11 +97,4 @@ impl Running {
             }),
         }
     }
-}
-
-fn warn_unrestricted(why: &str) {
-    static WARNING: Once = Once::new();
-    WARNING.call_once(|| {
-        tracing::warn!(why, "seccomp is not available, so the processes that decode video can open files and sockets");
-    });
 }

@@ -31,9 +31,8 @@ pub fn serve() -> io::Result<()> {
         Err(why) => return send(&mut output, &Reply::Failed(why), &[]),
     };
     let jobs = receive_jobs();
-    let restricted = child_process::restrict_system_calls(output.get_ref().as_fd());
-    let unrestricted = restricted.err().map(|why| why.to_string());
-    send(&mut output, &Reply::Started { unrestricted }, &[])?;
+    child_process::enter_sandbox(output.get_ref().as_fd())?;
+    send(&mut output, &Reply::Started, &[])?;
     let mut session = None;
     for (job, parts) in jobs {
         let done = match (job, &mut session) {

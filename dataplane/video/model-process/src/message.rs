@@ -59,10 +59,8 @@ impl Job {
 
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) enum Reply {
-    /// The runtime is loaded. The text says why the system cannot restrict the system calls of the process.
-    Started {
-        unrestricted: Option<String>,
-    },
+    /// The runtime is loaded, and the process is in its sandbox.
+    Started,
     Loaded {
         inputs: Vec<Header>,
         outputs: Vec<Header>,

@@ -4,7 +4,6 @@ use std::fs::File;
 use std::io::{self, BufReader, Read, Write};
 use std::path::Path;
 use std::process::Command;
-use std::sync::Once;
 use std::time::Duration;
 
 use child_process::message::{self, invalid, read_bytes};
@@ -85,12 +84,13 @@ impl ModelProcess {
         if memory_bytes / COPIES < bytes {
             return Err(ModelError::TooLarge { bytes, memory_bytes });
         }
+        child_process::check_sandbox().map_err(ModelError::Start)?;
         let (process, stream) = Process::start(command).map_err(ModelError::Start)?;
         let socket = BufReader::new(Socket { stream, time_left: time_max });
         let signature = Signature::default();
         let mut started = ModelProcess { process, socket, time_max, memory_bytes, signature };
         match started.exchange(|socket| message::write(socket, settings), ModelError::Runtime) {
-            Ok(Reply::Started { unrestricted }) => unrestricted.iter().for_each(|why| warn(why)),
+            Ok(Reply::Started) => {}
             Ok(_) => return Err(unexpected()),
             Err(ModelError::Crashed { end, .. }) => {
                 return Err(ModelError::Runtime(format!(
@@ -194,14 +194,4 @@ fn open(path: &Path) -> io::Result<(File, u64)> {
 
 fn unexpected() -> ModelError {
     ModelError::Invalid(invalid("the reply does not fit the job"))
-}
-
-fn warn(why: &str) {
-    static WARNING: Once = Once::new();
-    WARNING.call_once(|| {
-        tracing::warn!(
-            why,
-            "seccomp is not available, so the processes that run models can open files and sockets"
-        );
-    });
 }

@@ -54,6 +54,12 @@ pub(crate) struct Part {
 impl Part {
     /// Runs until it is dropped.
     pub(crate) async fn run(self) {
+        // The position stays, so no fragment is skipped.
+        let decodes = matches!(self.work, Work::Detectors(_) | Work::Tagged(_, Some(_)));
+        while decodes && let Err(why) = decoder_process::check_sandbox() {
+            self.status.set_error(self.stream.name.as_str(), &self.name, why.to_string());
+            tokio::time::sleep(RETRY_PAUSE).await;
+        }
         loop {
             let Err(error) = self.follow().await;
             // A new video stream has no storage yet.

@@ -1,7 +1,7 @@
 //! Images of stored fragments.
 
 use admission::Overloaded;
-use aws_protocol::ApiError;
+use aws_protocol::{ApiError, ErrorCode};
 use aws_service::{ReplyMemory, overloaded};
 use decoder_process::{DecodeError, Decoder};
 use model::StreamUid;
@@ -77,6 +77,9 @@ impl<'a> ImageMaker<'a> {
         let make = move || (decoder.images_at(&footage, &times_ms, &settings), decoder, permit);
         Ok(match tokio::task::spawn_blocking(make).await {
             Ok(((_, Err(DecodeError::NoMemory)), ..)) => return Err(overloaded(Overloaded)),
+            Ok(((_, Err(error @ DecodeError::Start(_))), ..)) => {
+                return Err(ApiError::new(ErrorCode::InternalFailure, error.to_string()));
+            }
             Ok(((images, decoded), decoder, permit)) => {
                 if let Err(error) = decoded {
                     tracing::warn!(fragment = %entry.number, "making images of a fragment failed: {error}");

@@ -22,7 +22,7 @@ const READ: &str = "exec cat 3>&1 >/dev/null";
 
 fn loaded(last: Reply) -> [Reply; 3] {
     let loaded = Reply::Loaded { inputs: Vec::new(), outputs: Vec::new(), names: None };
-    [Reply::Started { unrestricted: None }, loaded, last]
+    [Reply::Started, loaded, last]
 }
 
 #[test]
