@@ -284,9 +284,10 @@ pub(crate) struct StandaloneArgs {
     /// The region in ARNs.
     #[arg(long, default_value = "us-east-1")]
     pub(crate) region: String,
-    /// The account in ARNs, twelve digits.
-    #[arg(long, default_value = "000000000000", value_parser = parse_account)]
-    pub(crate) account_id: String,
+    /// The account in ARNs, twelve digits. With it, Leat refuses all ARNs of other accounts and regions.
+    /// Default: 000000000000.
+    #[arg(long, value_parser = parse_account)]
+    pub(crate) account_id: Option<String>,
     /// How shard logs are written: uring or blocking. Default: uring if this machine allows it.
     #[arg(long)]
     pub(crate) backend: Option<Backend>,
@@ -351,6 +352,10 @@ pub(crate) struct PodArgs {
 }
 
 impl StandaloneArgs {
+    pub(crate) fn account(&self) -> String {
+        self.account_id.clone().unwrap_or_else(|| "000000000000".to_owned())
+    }
+
     pub(crate) fn bucket_options(&self) -> anyhow::Result<BucketOptions> {
         let optional = |path: &Option<PathBuf>| path.as_ref().map(absolute).transpose();
         Ok(BucketOptions {

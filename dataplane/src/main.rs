@@ -14,6 +14,7 @@ mod cluster;
 mod commands;
 mod data_dir;
 mod host;
+mod key_file;
 mod kinds;
 mod memory_watch;
 mod roles;

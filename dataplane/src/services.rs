@@ -133,6 +133,8 @@ pub(crate) struct Shared {
     pub(crate) shards: Shards,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) region: String,
+    /// See [`Identity::refuses_other_arns`].
+    pub(crate) refuses_other_arns: bool,
     pub(crate) keys: Arc<MasterKeys>,
     pub(crate) metrics: Metrics,
     pub(crate) video_metrics: video_store::Metrics,
@@ -278,6 +280,7 @@ impl Shared {
             shards,
             clock: Arc::new(model::SystemClock),
             region,
+            refuses_other_arns: false,
             keys: Arc::default(),
             metrics: Metrics::register(registry),
             video_metrics: video_store::Metrics::register(registry),
@@ -287,7 +290,10 @@ impl Shared {
     }
 
     pub(crate) fn identity(&self, account: &str) -> Identity {
-        Identity { region: self.region.clone(), account: account.to_owned() }
+        Identity {
+            refuses_other_arns: self.refuses_other_arns,
+            ..Identity::new(&self.region, account)
+        }
     }
 
     /// Creates the Kinesis Data Streams service for the streams of a catalog.
@@ -347,6 +353,7 @@ fn firehose(shared: &Shared, account: &Account) -> FirehoseOptions {
         clock: Arc::clone(&shared.clock),
         identity: shared.identity(&account.id),
         random: rand::random,
+        bindings: Arc::clone(&bindings),
         check: Arc::new(move |stream| intake::check_deliverable(stream, &bindings)),
         delivery_error: account.delivery_error_with_source(),
         has_key: Arc::new(move |id: &str| keys.contains(id)),

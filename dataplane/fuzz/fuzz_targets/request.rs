@@ -67,7 +67,7 @@ static STREAMS: LazyLock<StreamsService> = LazyLock::new(|| {
         catalog: Arc::new(Empty(tokio::sync::watch::Sender::new(0))),
         shards: Shards::default(),
         clock: Arc::new(Noon),
-        identity: Identity { region: "us-east-1".into(), account: "000000000000".into() },
+        identity: Identity::new("us-east-1", "000000000000"),
         random: || 7,
         keys: Arc::new(MasterKeys::parse(&MasterKeys::new_file()).expect("a key file")),
         authorizer: None,

@@ -22,7 +22,7 @@ use super::stored_shards::{self, describe_damage, progress_bar, survey_all};
 use crate::data_dir::DataDirLock;
 use crate::roles::standalone::{identity, inventory};
 use crate::snapshot_socket::{LogFiles, SnapshotClient};
-use crate::{host, stored_catalogs};
+use crate::{host, key_file, stored_catalogs};
 use files::{ATTEMPTS_MAX, Copier, OpenFiles};
 
 mod files;
@@ -39,11 +39,42 @@ pub(crate) struct BackupArgs {
     /// The --data-dir of `leat standalone`, which may be running.
     #[arg(long, value_name = "DIR", default_value = "leat-data")]
     data_dir: PathBuf,
+    /// Copy the master keys too. Whoever has the backup can then read its encrypted data.
+    #[arg(long, conflicts_with = "without_keys")]
+    with_keys: bool,
+    /// Leave out the master keys although data is encrypted, because you keep a copy of them elsewhere.
+    #[arg(long)]
+    without_keys: bool,
+}
+
+impl BackupArgs {
+    /// Either default could harm encrypted data: one would expose it, and the other would lose it with the server's disk.
+    fn check_choice_of_keys(&self, catalogs_in: &Path) -> anyhow::Result<()> {
+        if self.without_keys {
+            return Ok(());
+        }
+        let (file, has_keys) =
+            (self.data_dir.join(key_file::FILE_NAME), key_file::is_in_data_dir(&self.data_dir)?);
+        let shown = file.display();
+        if self.with_keys {
+            ensure!(
+                has_keys,
+                "--with-keys: the server's keys are not in {shown}; copy its --encryption-key-file yourself"
+            );
+        } else if has_keys && let Some(data) = key_file::encrypted_data(catalogs_in)? {
+            bail!(
+                "{data} are encrypted with the keys in {shown}. Keep a copy of that file apart from the backup, and add \
+                 --without-keys. Or add --with-keys, so that whoever has the backup can read everything"
+            );
+        }
+        Ok(())
+    }
 }
 
 pub(crate) fn run(args: &BackupArgs) -> anyhow::Result<()> {
-    let BackupArgs { target, data_dir } = args;
+    let BackupArgs { target, data_dir, with_keys, .. } = args;
     let lock = DataDirLock::try_existing(data_dir)?;
+    args.check_choice_of_keys(data_dir)?;
     let partial = create_partial(data_dir, target)?;
     host::raise_open_files_limit();
     let copy = || {
@@ -54,9 +85,15 @@ pub(crate) fn run(args: &BackupArgs) -> anyhow::Result<()> {
             Some(_) => copy_stopped(data_dir, &copier),
             None => copy_running(data_dir, &copier),
         };
+        let copied = copied.and_then(|()| match with_keys {
+            true => copier.copy(key_file::FILE_NAME.as_ref(), u64::MAX).map(drop),
+            false => Ok(()),
+        });
         let bytes = bar.position();
         bar.finish_and_clear();
         copied?;
+        // The server may have encrypted a stream meanwhile.
+        args.check_choice_of_keys(&partial)?;
         fs::write(partial.join(identity::FILE_NAME), identity::OF_BACKUP)
             .context("mark the backup")?;
         rustix::fs::syncfs(File::open(&partial)?).context("flush the backup")?;
@@ -68,8 +105,10 @@ pub(crate) fn run(args: &BackupArgs) -> anyhow::Result<()> {
     drop(lock);
     let records = counted(verify(target)?, "record");
     print(&format!("{} has {records} in {}", target.display(), HumanBytes(bytes)));
-    if !target.join("encryption.keys").exists() {
-        note("The backup has no master keys. Keep a copy of the server's --encryption-key-file.");
+    if !with_keys {
+        note(
+            "The backup has no master keys. Encrypted data, also in buckets, needs a copy of the server's key file.",
+        );
     }
     Ok(())
 }
@@ -91,7 +130,7 @@ fn create_partial(data_dir: &Path, target: &Path) -> anyhow::Result<PathBuf> {
         "{} exists; delete it, unless another backup is being written there",
         partial.display()
     );
-    // The backup has keys and secrets.
+    // The backup has secrets.
     let created = fs::DirBuilder::new().mode(0o700).create(&partial);
     created.with_context(|| format!("create {}", partial.display()))?;
     Ok(partial)
@@ -99,8 +138,8 @@ fn create_partial(data_dir: &Path, target: &Path) -> anyhow::Result<PathBuf> {
 
 fn copy_stopped(data_dir: &Path, copier: &Copier<'_>) -> anyhow::Result<()> {
     open_applications(data_dir)?.iter().try_for_each(|files| copier.copy_open(files))?;
-    let is_copied = |path: &Path| path.starts_with(ANALYTICS);
-    copier.copy_listed(|| files::list(data_dir, &[PathBuf::new()], is_copied))
+    let is_skipped = |path: &Path| path.starts_with(ANALYTICS) || path == key_file::FILE_NAME;
+    copier.copy_listed(|| files::list(data_dir, &[PathBuf::new()], is_skipped))
 }
 
 fn copy_running(data_dir: &Path, copier: &Copier<'_>) -> anyhow::Result<()> {
@@ -121,16 +160,22 @@ fn copy_running(data_dir: &Path, copier: &Copier<'_>) -> anyhow::Result<()> {
     // The reply proves that the server has held its files until now.
     server.take_snapshot()?;
     drop(server);
-    let mut copied = catalog_directories();
-    copied.extend(
+    let mut skipped = catalog_directories();
+    skipped.extend(
         SUMMARIES
             .iter()
-            .chain(&[ANALYTICS, "shards", JOURNAL_DIRECTORY, inventory::FILE_NAME])
+            .chain(&[
+                ANALYTICS,
+                "shards",
+                JOURNAL_DIRECTORY,
+                inventory::FILE_NAME,
+                key_file::FILE_NAME,
+            ])
             .map(PathBuf::from),
     );
     copier.copy_listed(|| files::list(data_dir, &other_logs, |_| false))?;
-    let is_copied = |path: &Path| copied.iter().any(|it| it == path);
-    copier.copy_listed(|| files::list(data_dir, &[PathBuf::new()], is_copied))
+    let is_skipped = |path: &Path| skipped.iter().any(|it| it == path);
+    copier.copy_listed(|| files::list(data_dir, &[PathBuf::new()], is_skipped))
 }
 
 /// The parts of a running server that have to fit together.

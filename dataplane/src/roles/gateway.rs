@@ -58,7 +58,8 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
     let started = Instant::now();
     telemetry::start_logging(args.log_format);
     host::raise_open_files_limit();
-    connectors::egress::configure()?;
+    // Gateways use their own identity for no namespace.
+    connectors::egress::configure(&Default::default())?;
     let tls = EndpointTls::open(args.tls_cert.clone(), args.tls_key.clone())?;
     let node_tls = Arc::new(NodeTls::open(&args.node_tls_dir)?);
     let keys = read_keys(&args.encryption_key_file)?;
@@ -112,6 +113,7 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
         face_write_limit: Arc::default(),
         companions: Companions::new(&shards, Budgets::of_pod(), &mut registry),
         shared: Shared {
+            refuses_other_arns: false,
             shards,
             clock: RetentionClock::start(None, &mut registry),
             region: args.region.clone(),

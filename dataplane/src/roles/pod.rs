@@ -95,7 +95,7 @@ impl Pod {
         let started = Instant::now();
         telemetry::start_logging(args.log_format);
         host::raise_open_files_limit();
-        connectors::egress::configure()?;
+        connectors::egress::configure(&args.bindings)?;
         let tls = Arc::new(NodeTls::open(Path::new(&config.tls_dir))?);
         let client = Client::try_default().await.context("find the API server")?;
         let (namespace, data_dir) = (&args.pod.namespace, PathBuf::from(config.data_dir));

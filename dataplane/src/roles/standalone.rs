@@ -36,7 +36,6 @@ use analytics_runner::{Applications, RunningApplications};
 use anyhow::{Context, bail};
 use auth::{Authenticator, CredentialsFile};
 use catalog::{Catalog, Entries, LocalCatalog};
-use encryption::MasterKeys;
 use model::{Clock, FormatLevel};
 use prometheus_client::registry::Registry;
 use shard::Shards;
@@ -44,7 +43,6 @@ use shard_manager::{
     EngineSettings, Reconciler, RetentionClock, ScalingIntervals, ShardManager, start_engine,
     start_scaling,
 };
-use storage::crashsafe;
 use streams_api::LoadCounters;
 use telemetry::Readiness;
 
@@ -52,7 +50,6 @@ use crate::accounts::OneAccount;
 use crate::args::StandaloneArgs;
 use crate::budgets::Budgets;
 use crate::data_dir::{self, DataDirLock};
-use crate::host;
 use crate::kinds::Catalogs;
 use crate::server::{
     CONSOLE_PATH, Channels, Console, LocalClients, RequestMemory, Server, ServerOptions, host_name,
@@ -67,6 +64,7 @@ use crate::services::{
 use crate::snapshot_socket;
 use crate::stored_catalogs::{DELIVERY_SOURCES, STREAMS, TABLE_STREAMS, VIDEO_MEDIA};
 use crate::tls::EndpointTls;
+use crate::{host, key_file};
 use applier::Applier;
 use config_objects::{ConfigObjects, ConfigStore};
 use deliveries::Deliveries;
@@ -124,9 +122,9 @@ pub(crate) async fn serve(
     let started = Instant::now();
     let authenticator = Arc::new(authenticator(&args)?);
     let tls = EndpointTls::open(args.tls_cert.clone(), args.tls_key.clone())?;
-    connectors::egress::configure()?;
     let bucket_options = args.bucket_options()?;
     let bindings = Arc::new(bucket_options.read_bindings()?);
+    connectors::egress::configure(&bindings)?;
     let mut wanted = manifests::parse(files, &ConfigObjects::load(&args.data_dir)?)?;
     let default_tier = bucket_options.read_default_tier()?;
     wanted.check_buckets(default_tier.as_ref())?;
@@ -177,7 +175,11 @@ pub(crate) async fn serve(
     let (video_media, table_streams) =
         (open_streams(VIDEO_MEDIA).await?, open_streams(TABLE_STREAMS).await?);
     let all_streams = [&*catalog, &sources, &video_media, &table_streams];
-    let keys = Arc::new(master_keys(&args, &all_streams, &*catalogs.face_collections)?);
+    let keys = Arc::new(key_file::load(
+        args.encryption_key_file.as_deref(),
+        &args.data_dir,
+        &all_streams,
+    )?);
     let forked = [&*catalog, &sources, &table_streams];
     identity::fork_if_copied(&args.data_dir, forked, &keys, clock.now()).await?;
     let videos =
@@ -187,13 +189,14 @@ pub(crate) async fn serve(
         shards: shards.clone(),
         clock: Arc::clone(&clock),
         region: args.region.clone(),
+        refuses_other_arns: args.account_id.is_some(),
         keys: Arc::clone(&keys),
         metrics: streams_api::Metrics::register(&mut registry),
         video_metrics: video_store::Metrics::register(&mut registry),
         load_counters: load_counters.clone(),
         subscribers: Default::default(),
     };
-    let account = &args.account_id;
+    let account = &args.account();
     let streams = shared.streams(account, Arc::clone(&catalog) as Arc<dyn Catalog>, None);
     let source_streams = shared.streams(account, Arc::clone(&sources) as Arc<dyn Catalog>, None);
     let config = Arc::new(ConfigStore::open(
@@ -240,7 +243,7 @@ pub(crate) async fn serve(
         buckets: None,
         metrics: analytics_runner::Metrics::register(&mut registry),
         region: args.region.clone(),
-        account: args.account_id.clone(),
+        account: args.account(),
     };
     let running_applications = RunningApplications::default();
     let delivery_errors = DeliveryErrors::default();
@@ -420,7 +423,7 @@ pub(crate) async fn serve(
         video_analysis::Context {
             video: video_store,
             region: args.region.clone(),
-            account: args.account_id.clone(),
+            account: args.account(),
             environment: video_environment,
             holder: rand::random(),
             announce: Arc::new(|stream, alert, message| {
@@ -443,7 +446,7 @@ pub(crate) async fn serve(
     });
     let readiness = Readiness::default();
     let server = Server::new(ServerOptions {
-        accounts: Arc::new(OneAccount { services, authenticator, id: args.account_id.clone() }),
+        accounts: Arc::new(OneAccount { services, authenticator, id: args.account() }),
         local_clients: local_clients(&args),
         tls,
         memory,
@@ -512,49 +515,6 @@ fn local_clients(args: &StandaloneArgs) -> Option<LocalClients> {
     let video_host = args.video_endpoint.as_deref().and_then(host_name);
     let allowed = args.allowed_hosts.iter().cloned().chain(video_host).collect();
     args.credentials_file.is_none().then_some(LocalClients { allowed })
-}
-
-/// The master keys from --encryption-key-file. Without this option, the first start generates a key file in the data
-/// directory.
-fn master_keys(
-    args: &StandaloneArgs,
-    catalogs: &[&LocalCatalog],
-    collections: &resource_catalog::CollectionCatalog,
-) -> anyhow::Result<MasterKeys> {
-    let named = args.encryption_key_file.clone();
-    let file = named.clone().unwrap_or_else(|| args.data_dir.join("encryption.keys"));
-    let streams = || catalogs.iter().flat_map(|catalog| catalog.list(None, usize::MAX));
-    if named.is_none() && !file.exists() {
-        if let Some(stream) = streams().find(|stream| !stream.data_keys.is_empty()) {
-            bail!(
-                "the key file {} is missing, but records of stream {} are encrypted with its keys: restore \
-                 the file. A new key file could not decrypt the records",
-                file.display(),
-                stream.name
-            );
-        }
-        if let Some(collection) =
-            collections.list(None, usize::MAX).iter().find(|it| it.faces.is_some())
-        {
-            bail!(
-                "the key file {} is missing, but the faces of collection {} are encrypted with its keys: restore the file",
-                file.display(),
-                collection.name
-            );
-        }
-        crashsafe::write_secret_file(&file, MasterKeys::new_file().as_bytes())
-            .with_context(|| format!("write {}", file.display()))?;
-    }
-    let text =
-        std::fs::read_to_string(&file).with_context(|| format!("read {}", file.display()))?;
-    let keys = MasterKeys::parse(&text).with_context(|| format!("read {}", file.display()))?;
-    for stream in streams() {
-        if let Some(key) = stream.data_keys.iter().find(|key| !keys.contains(&key.key_id)) {
-            let (file, id) = (file.display(), &key.key_id);
-            tracing::error!(stream = %stream.name, "the key file {file} lacks the key {id}, without which records of a stream cannot be read; restore the file");
-        }
-    }
-    Ok(keys)
 }
 
 fn announce(args: &StandaloneArgs, address: SocketAddr, started: Duration) {

@@ -61,7 +61,7 @@ pub(crate) async fn run(args: StreamArgs) -> anyhow::Result<()> {
     let config = args.pod.read_config()?;
     let data_dir = Path::new(&config.data_dir);
     host::raise_open_files_limit();
-    connectors::egress::configure()?;
+    connectors::egress::configure(&args.bindings)?;
     let mut lock = DataDirLock::acquire(data_dir)?;
     lock.raise(data_dir, FormatLevel::at_most(args.format_level).max(lock.level))?;
     let tls = Arc::new(NodeTls::open(Path::new(&config.tls_dir))?);

@@ -133,7 +133,7 @@ impl SampleReader {
         let environment = self.environment.as_ref();
         let environment =
             environment.ok_or("a gateway calls no functions; use `leat standalone`.")?;
-        let Identity { region, account } = &self.identity;
+        let Identity { region, account, .. } = &self.identity;
         let arn =
             format!("arn:aws:kinesisanalytics:{region}:{account}:application/DiscoverInputSchema");
         let function = Preprocessor::new(environment, Some(transform), arn, source_arn, region);

@@ -197,10 +197,9 @@ def limits() -> None:
         "Redshift",
         redshift | {"CopyCommand": {"DataTableName": "t"}, "S3Configuration": bucket("copy")},
     )
-    create("by-name", "HttpEndpoint", to_http("shop-keys", "http://127.0.0.1:1/other"))
+    check_refused("shop-keys is not offered", "HttpEndpoint", to_http("shop-keys", "http://127.0.0.1:1/other"))
     create("unreachable", "HttpEndpoint", to_http("prod/collector", "http://127.0.0.1:1/collect"))
     create("no-bucket", "ExtendedS3", bucket("any", "shop-missing"))
-    check_failure("by-name", "Secret shop-keys")
     check_failure("unreachable", "cannot reach the destination: connection failed")
     check_failure("no-bucket", "NoSuchBucket")
 
@@ -212,8 +211,7 @@ def stranger() -> None:
         "ExtendedS3",
         bucket("any", "shared") | {"ProcessingConfiguration": function("python")},
     )
-    create("secret", "HttpEndpoint", to_http("prod/collector", "http://127.0.0.1:1/collect", "shared"))
-    check_failure("secret", "there is no entry api_key in Secret prod-collector")
+    check_refused("is not offered", "HttpEndpoint", to_http("prod/collector", "http://127.0.0.1:1/collect", "shared"))
 
 
 COMMANDS: dict[str, Callable[..., None]] = {

@@ -32,7 +32,7 @@ impl Gateway {
             catalog: Arc::clone(&catalog) as _,
             shards: shards.clone(),
             clock: Arc::new(WallClock::default()),
-            identity: Identity { region: "us-east-1".into(), account: "000000000000".into() },
+            identity: Identity::new("us-east-1", "000000000000"),
             random: run::number,
             keys: Arc::clone(&api_server.master_keys),
             metrics: Metrics::register(&mut registry),

@@ -95,7 +95,7 @@ async fn a_backup_under_load_has_all_earlier_records_and_its_consumers_skip_none
         let client = client.clone();
         let resharding =
             (number == 1).then(|| tokio::spawn(async move { split(&client, STREAM).await }));
-        let command = format!("backup {}", backup.display());
+        let command = format!("backup --with-keys {}", backup.display());
         tokio::task::block_in_place(|| run_offline(&data, &command)).unwrap();
         backups.push((backup, acknowledged));
         if let Some(resharding) = resharding {
@@ -129,6 +129,7 @@ fn a_stopped_server_is_copied_as_it_is_and_mistakes_are_refused() {
     assert!(back_up(&data, &backup).unwrap().contains("has 2 records in"));
     let (mut copied, mut original) = (read_files(&backup), read_files(&data));
     assert_ne!(copied.remove(Path::new("identity")), original.remove(Path::new("identity")));
+    original.remove(Path::new("encryption.keys")).unwrap();
     assert!(copied == original);
     assert!(back_up(&data, &backup).unwrap_err().contains("exists; choose a new directory"));
     assert!(back_up(&data, &data.join("files")).unwrap_err().contains("is in the data directory"));
@@ -140,4 +141,42 @@ fn a_stopped_server_is_copied_as_it_is_and_mistakes_are_refused() {
     let leat = Leat::start(&Start::on(&data)).unwrap();
     assert!(back_up(&data, &other).unwrap_err().contains("is complete, but has damaged shards"));
     drop(leat);
+}
+
+#[tokio::test]
+async fn encrypted_records_demand_a_choice_and_cannot_be_read_from_a_backup_without_keys() {
+    let directory = tempfile::tempdir().unwrap();
+    let [data, backup] = ["data", "backup"].map(|it| directory.path().join(it));
+    let back_up =
+        |option: &str| run_offline(&data, &format!("backup {}{option}", backup.display()));
+    let leat = Leat::start(&Start::on(&data)).unwrap();
+    run(
+        &leat,
+        "apply -f -",
+        &resource("Stream", "cards", "{encryption: {keyId: alias/aws/kinesis}}"),
+    )
+    .unwrap();
+    run(&leat, "put cards", "4111").unwrap();
+    let refusal = back_up("").unwrap_err();
+    assert!(
+        refusal.contains("stream cards") && refusal.contains("--without-keys") && !backup.exists(),
+        "{refusal}"
+    );
+    back_up(" --without-keys").unwrap();
+    let refusal = Leat::start(&Start::on(&backup)).err().unwrap().to_string();
+    assert!(refusal.contains("encryption.keys is missing"), "{refusal}");
+    let keys = data.join("encryption.keys");
+    let restored =
+        Leat::start(&Start::on(&backup).with(&["--encryption-key-file", keys.to_str().unwrap()]))
+            .unwrap();
+    assert_eq!(read_all(&rust_sdk(&restored.endpoint()), "cards").await, ["4111"]);
+
+    std::fs::write(
+        backup.join("encryption.keys"),
+        format!("alias/aws/kinesis {}=", "A".repeat(43)),
+    )
+    .unwrap();
+    let refusal =
+        run_offline(&backup, &format!("backup --with-keys {}-2", backup.display())).unwrap_err();
+    assert!(refusal.contains("the server's keys are not in"), "{refusal}");
 }

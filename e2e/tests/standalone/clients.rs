@@ -67,8 +67,12 @@ fn clients() -> PathBuf {
 
 /// Runs a client with a new server. Both must succeed.
 fn run(command: Command) {
+    run_with(&[], command);
+}
+
+fn run_with(server_args: &[&str], command: Command) {
     let directory = tempfile::tempdir().unwrap();
-    let start = Start::on(directory.path()).with(&["--on-demand-interval", "1"]);
+    let start = Start::on(directory.path()).with(&["--on-demand-interval", "1"]).with(server_args);
     // The endpoints of destinations. Nothing listens there, so the clients' delivery streams
     // deliver nothing.
     let unreachable = [
@@ -117,7 +121,24 @@ fn boto3_runs_every_operation_and_the_service_model_is_covered() {
 
 #[test]
 fn boto3_runs_every_operation_of_firehose_and_its_service_model_is_covered() {
-    run(python("delivery/firehose_coverage.py"));
+    let urls = "'jdbc:redshift://127.0.0.1:1/db', 'https://splunk.invalid:8088', 'https://collector.invalid/in', \
+        'https://org-acme.snowflakecomputing.com'";
+    let bindings = tempfile::NamedTempFile::new().unwrap();
+    let secrets = format!("secrets: [{{names: [theirs], secretName: offered, urls: [{urls}]}}]");
+    std::fs::write(&bindings, format!("bindings: [{{{secrets}}}]")).unwrap();
+    run_with(
+        &["--bindings", bindings.path().to_str().unwrap()],
+        python("delivery/firehose_coverage.py"),
+    );
+}
+
+#[test]
+fn arns_of_other_accounts_and_regions_change_nothing_and_an_account_id_refuses_them_all() {
+    for (args, mode) in [(&[][..], "lenient"), (&["--account-id", "000000000000"], "strict")] {
+        let mut script = python("platform/other_arns.py");
+        script.arg(mode);
+        run_with(args, script);
+    }
 }
 
 #[test]

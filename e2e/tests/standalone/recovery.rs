@@ -65,8 +65,11 @@ fn a_copy_repeats_no_number_and_harms_neither_the_objects_nor_the_deliveries_of_
     apply(&original, &(stream(NEVER, "shardCount: 1") + &delivery("lake", 0)));
     put(&original, 0..10);
     wait_for_lines(&site.path("files/lake"), 10);
-    run_offline(&site.path("original"), &format!("backup {}", site.path("backup").display()))
-        .unwrap();
+    run_offline(
+        &site.path("original"),
+        &format!("backup --with-keys {}", site.path("backup").display()),
+    )
+    .unwrap();
     original.stop().unwrap();
     copy(&site, "original", "copy");
     let original = site.start("original", "original");
@@ -160,7 +163,11 @@ fn a_look_at_an_old_backup_does_not_make_it_the_stream_to_restore() {
     let site = Site::new();
     let leat = site.start("data", "data");
     apply(&leat, &stream(NEVER, "shardCount: 1"));
-    run_offline(&site.path("data"), &format!("backup {}", site.path("backup").display())).unwrap();
+    run_offline(
+        &site.path("data"),
+        &format!("backup --with-keys {}", site.path("backup").display()),
+    )
+    .unwrap();
     put(&leat, 0..10);
     leat.stop().unwrap();
     let backup = site.start("backup", "backup");

@@ -15,7 +15,7 @@ use crate::ops::CreateRequest;
 pub fn spec_of_description(name: &str, detail: &Value) -> Result<AnalyticsAppSpec, String> {
     let name = name.parse().map_err(|error| format!("ApplicationName: {error}"))?;
     let request = CreateRequest::deserialize(as_request(detail)).map_err(|it| it.to_string())?;
-    let identity = Identity { region: String::new(), account: String::new() };
+    let identity = Identity::new("", "");
     let convert = || {
         request.check_runtime()?;
         request.application((name, StreamUid(0), UnixMillis(0)), &identity)

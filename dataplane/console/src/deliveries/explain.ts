@@ -8,6 +8,7 @@ const FAILURES: [RegExp, string][] = [
   [/^failureStream/, "The stream for failures accepts no records. Check that it exists."],
   [/^spec\.|^invalid /, "A setting cannot be used. Correct it in the manifest."],
   [/\bSecret\b/, "A Secret is missing or incomplete. Create it, or correct its name in the manifest."],
+  [/credentials unavailable/, "Leat has no credentials for the destination. Set them in the manifest or in a binding."],
   [/connection refused/i, "Nothing listens at the address of the destination. Check its port, and that it runs."],
   [/dns error|failed to lookup address/i, "The host name of the destination is unknown. Check its spelling."],
   [/certificate/i, "Leat does not trust the certificate of the destination. Check the setting tls.caRef."],

@@ -48,7 +48,7 @@ pub(crate) trait Sink: Send + Sync {
         batch: &'a Batch,
     ) -> Pin<Box<dyn Future<Output = BatchOutcome> + Send + 'a>>;
 
-    /// Checks the servers of a destination that has several, without delivering anything. The error is for people.
+    /// Checks what a connection to one server does not show, without delivering anything. The error is for people.
     fn check(&self) -> BoxFuture<'_, Result<(), String>> {
         Box::pin(async { Ok(()) })
     }

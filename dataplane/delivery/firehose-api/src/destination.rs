@@ -209,18 +209,26 @@ pub(crate) fn create(
     stream: &mut DeliveryStream,
     identity: &Identity,
 ) -> Result<(), ApiError> {
-    apply(given, Value::Null, stream, identity)
+    apply(given, Value::Null, stream, identity).map(drop)
 }
 
-/// Writes the members of a request to the delivery stream. `before` is the description of its destination.
+/// Writes the members of a request to the delivery stream. `before` is the description of its destination. Returns
+/// the keys of the secrets in the request.
 fn apply(
     given: &GivenDestination,
     before: Value,
     stream: &mut DeliveryStream,
     identity: &Identity,
-) -> Result<(), ApiError> {
+) -> Result<Vec<String>, ApiError> {
     let base = given.kind().member();
-    let mut draft = Draft { stream, identity, base, before, given: given.members.clone() };
+    let mut draft = Draft {
+        stream,
+        identity,
+        base,
+        before,
+        given: given.members.clone(),
+        given_secrets: Vec::new(),
+    };
     given.destination.apply(&mut draft)?;
     check_batch(&draft)?;
     let described = DescribedStream { stream: &*draft.stream, identity, base };
@@ -231,15 +239,16 @@ fn apply(
     settings.record(&description, &members);
     draft.remove_aws_only(AS_GIVEN);
     draft.set_aws_only(AS_GIVEN, Some(&settings).filter(|settings| !settings.is_empty()));
-    Ok(())
+    Ok(draft.given_secrets)
 }
 
-/// Merges the request into the current destination, or replaces a destination of another kind.
+/// Merges the request into the current destination, or replaces a destination of another kind. Returns the keys of the
+/// secrets in the request.
 pub(crate) fn update(
     given: &GivenDestination,
     stream: &mut DeliveryStream,
     identity: &Identity,
-) -> Result<(), ApiError> {
+) -> Result<Vec<String>, ApiError> {
     let (before, after) = (DestinationKind::of(&stream.spec), given.kind());
     let was_partitioned = is_partitioned(&stream.spec);
     let mut description = describe_kind(after, stream, identity);
@@ -252,7 +261,7 @@ pub(crate) fn update(
         clear(stream);
         description = Value::Null;
     }
-    apply(given, description, stream, identity)?;
+    let given_secrets = apply(given, description, stream, identity)?;
     let is_same = before == Some(after);
     let is_partitioned = is_partitioned(&stream.spec);
     if is_partitioned && !was_partitioned {
@@ -263,7 +272,7 @@ pub(crate) fn update(
     if is_same && was_partitioned && !is_partitioned {
         return Err(invalid_argument("Dynamic partitioning cannot be disabled."));
     }
-    Ok(())
+    Ok(given_secrets)
 }
 
 /// Removes the settings, secrets and AWS-only members of the current destination.

@@ -27,6 +27,8 @@ pub(crate) struct Draft<'a> {
     pub(crate) before: Value,
     /// The members of the destination in the request.
     pub(crate) given: Value,
+    /// The keys of the secrets in the request.
+    pub(crate) given_secrets: Vec<String>,
 }
 
 /// A delivery stream for which a description is built.
@@ -75,6 +77,7 @@ impl Draft<'_> {
 
     /// Stores a secret from the request in the delivery stream's own Secret.
     pub(crate) fn set_secret(&mut self, key: &str, secret: &str) -> SecretRef {
+        self.given_secrets.push(key.to_owned());
         self.stream.secrets.insert(key.to_owned(), secret.to_owned());
         SecretRef::new(DeliveryStream::secret_name(&self.stream.name), key)
     }

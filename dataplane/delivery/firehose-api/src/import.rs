@@ -27,7 +27,7 @@ pub fn spec_of_description(description: &Value) -> Result<DeliveryStreamSpec, St
     let request = CreateRequest::deserialize(&members).map_err(|error| error.to_string())?;
     let destinations = Destinations::deserialize(&members).map_err(|error| error.to_string())?;
     let destination = destinations.only_one().map_err(|_| "the destination is not supported")?;
-    let identity = Identity { region: String::new(), account: String::new() };
+    let identity = Identity::new("", "");
     let has_key: HasKey = Arc::new(|_| true);
     let new = DeliveryStream::new(name, StreamUid(0), UnixMillis(0));
     let stream = request.configure(new, &destination, &identity, &has_key);

@@ -1,11 +1,13 @@
-//! Secrets of destinations. They are in the request, or in an existing Kubernetes Secret.
+//! Secrets of destinations. They are in the request, or in a Secret that a binding offers.
 //!
-//! Leat derives the name of a Kubernetes Secret from the ARN of an AWS Secrets Manager secret.
-//! Its keys are those that AWS requires in the JSON of a secret.
+//! Leat derives a name from the ARN of an AWS Secrets Manager secret, and bindings match this name. The keys of the Secret are
+//! those that AWS requires in the JSON of a secret.
 
 use aws_protocol::ApiError;
 use aws_protocol::shapes::{Anything, shapes};
 use resource_catalog::DeliveryStream;
+use resource_rules::bindings::Bindings;
+use resource_rules::delivery::DestinationSettings;
 use resource_rules::names::{is_secret_name, secret_of_aws};
 use resources::pods::SecretRef;
 
@@ -87,6 +89,51 @@ pub(crate) fn resolve_secret(
         (None, Some(given)) => Some(draft.set_secret(key, given)),
         (None, None) => None,
     }
+}
+
+/// Checks that a request sends no secret to an address that the secret's owner has not chosen. `given` has the keys of the
+/// secrets in the request. The bindings check the addresses of their own secrets.
+pub(crate) fn check_addresses(
+    before: Option<&DeliveryStream>,
+    after: &DeliveryStream,
+    given: &[String],
+    bindings: &Bindings,
+) -> Result<(), ApiError> {
+    let earlier = before.map(sent_secrets).unwrap_or_default();
+    let own = DeliveryStream::secret_name(&after.name);
+    for sent @ (secret, url) in &sent_secrets(after) {
+        let SecretRef { name, key, .. } = secret;
+        if *name == own && given.contains(key)
+            || earlier.contains(sent)
+            || bindings.has_secret(secret)
+        {
+            continue;
+        }
+        return Err(invalid_argument(match *name == own {
+            true => format!(
+                "The stored secret {key} was given for another address than {url}: give it again in this request."
+            ),
+            false => format!(
+                "The secret {name} is not offered for {url}: ask the administrator of Leat to add it to bindings[].secrets, \
+                 give the credentials in the request, or change the manifest of the delivery stream."
+            ),
+        }));
+    }
+    Ok(())
+}
+
+/// The secrets that the server of the destination gets, each with its URL.
+fn sent_secrets(stream: &DeliveryStream) -> Vec<(SecretRef, String)> {
+    let Ok(mut settings) = stream.settings() else { return Vec::new() };
+    // A COPY contains the key of its bucket.
+    let key = match &settings.destination {
+        DestinationSettings::Redshift(redshift) => redshift.bucket.credentials.clone(),
+        _ => None,
+    };
+    let Some(server) = settings.destination.server() else { return Vec::new() };
+    let secrets = server.secrets.into_iter().map(|it| it.clone());
+    let secrets = secrets.chain(key.map(|it| it.secret_access_key_ref));
+    secrets.map(|it| (it, server.url.trim_end_matches('/').to_owned())).collect()
 }
 
 #[cfg(test)]

@@ -6,6 +6,7 @@ use aws_protocol::{ApiError, Declaration};
 use aws_service::{Authorizer, Changes, Identity};
 use model::{Clock, StreamName, UnixMillis};
 use resource_catalog::{DeliveryCatalog, DeliveryPhase, DeliveryStream};
+use resource_rules::bindings::Bindings;
 
 use crate::errors::{FIREHOSE, invalid_argument, invalid_spec, status};
 use crate::intake::Intake;
@@ -33,6 +34,8 @@ pub struct FirehoseOptions {
     /// Generates the uids of new delivery streams.
     pub random: fn() -> u64,
     pub has_key: HasKey,
+    /// They offer the secrets that requests can name.
+    pub bindings: Arc<Bindings>,
     /// Runs after the checks of `resource_rules`.
     pub check: StreamCheck,
     pub delivery_error: DeliveryError,

@@ -10,6 +10,7 @@ use serde::Deserialize;
 
 use crate::authorize::authorize;
 use crate::memory::{ReplyBudgets, ReplyMemory, ServerBudgets};
+use crate::other_arns;
 use crate::permission::{Permission, Target};
 use crate::service::{Request, Service};
 
@@ -111,9 +112,10 @@ impl<'a, S: Service, const TAKES_CBOR: bool> Call<'a, S, TAKES_CBOR> {
     /// Checks that the caller has the permission on `target`, and returns the resource.
     ///
     /// # Errors
-    /// See [`authorize`].
+    /// See [`authorize`]. Or the request has an ARN of another account or region that cannot be used.
     pub async fn authorize<T: Target>(&self, target: T) -> Result<T::Found, ApiError> {
         let Call { service, request, action, permission } = self;
+        other_arns::check_request(service.identity(), request, *permission)?;
         authorize(*service, request.caller, action, *permission, target).await
     }
 }

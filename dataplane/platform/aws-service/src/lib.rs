@@ -37,6 +37,7 @@ mod identity;
 mod invocation;
 mod memory;
 mod operations;
+mod other_arns;
 mod permission;
 mod reply;
 mod sender;

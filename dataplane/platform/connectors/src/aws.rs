@@ -2,25 +2,23 @@
 //! AWS's own programs find them.
 
 pub mod json;
+pub(crate) mod own;
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use auth::{RequestParts, SignedRequest, Signer, body_sha256, timestamp};
 use model::UnixMillis;
-use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey, AwsCredential, AwsCredentialProvider};
+use object_store::aws::AwsCredential;
 use reqwest::Url;
 use reqwest::header::{HeaderMap, HeaderName, HeaderValue};
 use resources::pods::AwsCredentials;
-use tokio::sync::OnceCell;
 
-use crate::egress;
+pub use own::OwnIdentity;
+
 use crate::http::{Connector, TransferError, secret_header};
 
-const IDENTITY_TIMEOUT: Duration = Duration::from_secs(30);
 /// The environment variable with the endpoint for all services.
 const ENDPOINT_VARIABLE: &str = "AWS_ENDPOINT_URL";
-const STS_ENDPOINT_VARIABLE: &str = "AWS_ENDPOINT_URL_STS";
 /// The region of requests when neither the configuration nor the environment names one.
 pub const DEFAULT_REGION: &str = "us-east-1";
 /// The domain of AWS's services in most regions.
@@ -46,18 +44,18 @@ pub struct UnsignedRequest<'a> {
 /// Signs requests with the access key in a Secret, or with the pod's own credentials.
 pub struct Identity {
     of: Option<AwsCredentials>,
-    own: OnceCell<AwsCredentialProvider>,
+    own: OwnIdentity,
 }
 
 impl Identity {
     pub fn new(of: Option<AwsCredentials>) -> Identity {
-        Identity { of, own: OnceCell::new() }
+        Identity { of, own: OwnIdentity::default() }
     }
 
     /// Returns the headers of a signed request. Secrets are read for each request.
     ///
     /// # Errors
-    /// There are no credentials, or a header cannot contain them.
+    /// There are no credentials for this server, or a header cannot contain them.
     pub async fn sign(
         &self,
         connector: &Connector,
@@ -65,44 +63,40 @@ impl Identity {
         request: UnsignedRequest<'_>,
         now: UnixMillis,
     ) -> Result<HeaderMap, TransferError> {
-        let credential = self.credential(connector, service.region).await?;
+        let credential = self.key_to_sign(connector, service.region, request.url.as_str()).await?;
         sign(service, &credential, request, now)
     }
 
-    /// Returns the access key. Secrets are read for each call.
+    /// Returns the access key for requests to this address. Secrets are read for each call.
     ///
     /// # Errors
-    /// The Secret is missing, or the process has no credentials of its own.
-    pub async fn credential(
+    /// The Secret is missing. Or see [`OwnIdentity::key_to_sign`].
+    pub async fn key_to_sign(
         &self,
         connector: &Connector,
         region: &str,
+        address: &str,
     ) -> Result<Arc<AwsCredential>, TransferError> {
-        if let Some(of) = &self.of {
-            return secret(connector, of);
+        match &self.of {
+            Some(of) => secret(connector, of),
+            None => self.own.key_to_sign(region, address).await,
         }
-        self.own(region).await
     }
 
-    /// Returns the pod's own credentials from the sources that AWS defines. They are cached until shortly before
-    /// they expire.
+    /// Like [`key_to_sign`](Self::key_to_sign), for a server that gets the secret key too.
     ///
     /// # Errors
-    /// The process has no credentials of its own.
-    pub async fn own(&self, region: &str) -> Result<Arc<AwsCredential>, TransferError> {
-        // The region becomes part of the host that receives the pod's own token.
-        if !is_region(region) {
-            return Err(unknown("the configured region is not a valid name"));
+    /// The Secret is missing. Or see [`OwnIdentity::key_to_hand_over`].
+    pub async fn key_to_hand_over(
+        &self,
+        connector: &Connector,
+        region: &str,
+        address: &str,
+    ) -> Result<Arc<AwsCredential>, TransferError> {
+        match &self.of {
+            Some(of) => secret(connector, of),
+            None => self.own.key_to_hand_over(region, address).await,
         }
-        let find = async || {
-            // The builder requires a bucket, but only its search for credentials is used.
-            let builder = own_settings(region).with_bucket_name("none");
-            let store = builder.build().map_err(|e| unknown(&e))?;
-            Ok::<_, TransferError>(store.credentials().clone())
-        };
-        let provider = self.own.get_or_try_init(find).await?;
-        let found = tokio::time::timeout(IDENTITY_TIMEOUT, provider.get_credential()).await;
-        found.map_err(|_| unknown("not available after 30 seconds"))?.map_err(|it| unknown(&it))
     }
 }
 
@@ -156,25 +150,6 @@ pub fn is_main_partition(region: &str) -> bool {
 /// Returns the region that the environment names for all requests.
 pub fn environment_region() -> Option<String> {
     environment("AWS_REGION").or_else(|| environment("AWS_DEFAULT_REGION"))
-}
-
-/// A builder with the process's own credentials, from the sources that AWS defines.
-pub fn own_settings(region: &str) -> AmazonS3Builder {
-    // Unlike `AmazonS3Builder::from_env`, AWS's own programs ignore empty variables.
-    let variables = std::env::vars_os().filter_map(|(name, value)| {
-        let (name, value) = (name.into_string().ok()?, value.into_string().ok()?);
-        let is_set = name.starts_with("AWS_") && !value.is_empty();
-        is_set.then_some((name.to_ascii_lowercase().parse().ok()?, value))
-    });
-    let builder = AmazonS3Builder::new().with_client_options(egress::store_options());
-    let builder = variables.fold(builder, |builder, (key, value)| builder.with_config(key, value));
-    let builder = builder.with_region(region);
-    if environment(STS_ENDPOINT_VARIABLE).is_some() {
-        return builder;
-    }
-    // The region becomes part of the host that receives the pod's own token.
-    let region = if is_region(region) { region } else { DEFAULT_REGION };
-    builder.with_config(AmazonS3ConfigKey::StsEndpoint, aws_endpoint("sts", region))
 }
 
 pub fn environment(variable: &str) -> Option<String> {

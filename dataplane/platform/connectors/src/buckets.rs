@@ -182,7 +182,7 @@ impl LazyBucket {
                         self.find_region(s3).await.unwrap_or_else(|| self.stores.region.clone())
                     }
                 };
-                s3::open(s3, &region, secrets, retry, acl)?
+                s3::open(s3, &region, secrets, retry, acl).await?
             }
             Bucket::Gcs(gcs) => gcs::open(gcs, secrets, retry)?,
             Bucket::AzureBlob(azure) => azure::open(azure, secrets, retry)?,

@@ -1,4 +1,5 @@
-//! The proxy and the additional certificate authorities for all connections to destinations.
+//! The settings for all connections to destinations: the proxy, the additional certificate authorities, and the servers that
+//! may get the identity of the process.
 //!
 //! The variables are Leat's own, because many machines have an `HTTPS_PROXY` that was never meant for records.
 
@@ -6,9 +7,13 @@ use std::sync::OnceLock;
 
 use object_store::ClientOptions;
 use reqwest::{ClientBuilder, NoProxy, Proxy};
+use resource_rules::bindings::Bindings;
 use rustls::RootCertStore;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
+
+/// The addresses at which clouds hand out credentials. A proxy would read them, or get its own.
+const METADATA_SERVICES: &str = "169.254.0.0/16,fd00:ec2::/32,metadata.google.internal";
 
 static EGRESS: OnceLock<Egress> = OnceLock::new();
 
@@ -17,6 +22,7 @@ struct Egress {
     /// The hosts and networks that are reached without the proxy, separated by commas.
     no_proxy: String,
     authorities: Vec<CertificateDer<'static>>,
+    identity_urls: Vec<String>,
 }
 
 /// The values are not quoted, because the URL can contain a password.
@@ -32,7 +38,7 @@ pub enum EgressError {
 ///
 /// # Errors
 /// A variable is invalid.
-pub fn configure() -> Result<(), EgressError> {
+pub fn configure(bindings: &Bindings) -> Result<(), EgressError> {
     let variable = |name| std::env::var(name).ok().filter(|text| !text.is_empty());
     let no_proxy = variable("LEAT_NO_PROXY").unwrap_or_default();
     let proxy = variable("LEAT_PROXY").map(|url| {
@@ -46,6 +52,7 @@ pub fn configure() -> Result<(), EgressError> {
         proxy: proxy.transpose()?,
         no_proxy,
         authorities: authorities.transpose()?.unwrap_or_default(),
+        identity_urls: bindings.identity_urls(),
     };
     EGRESS.get_or_init(|| egress);
     Ok(())
@@ -61,6 +68,11 @@ fn parse_authorities(pem: &str) -> Option<Vec<CertificateDer<'static>>> {
 /// The authorities to trust beside those of the system.
 pub(crate) fn authorities() -> &'static [CertificateDer<'static>] {
     EGRESS.get().map_or(&[], |it| &it.authorities)
+}
+
+/// The servers outside AWS that may get the identity of the process.
+pub(crate) fn identity_urls() -> &'static [String] {
+    EGRESS.get().map_or(&[], |it| &it.identity_urls)
 }
 
 pub(crate) fn with_proxy(builder: ClientBuilder) -> ClientBuilder {
@@ -84,8 +96,10 @@ pub(crate) fn store_options() -> ClientOptions {
     let options = certificates.fold(options, ClientOptions::with_root_certificate);
     match EGRESS.get() {
         Some(Egress { proxy: Some((url, _)), no_proxy, .. }) => {
-            options.with_proxy_url(url).with_proxy_excludes(no_proxy)
+            let direct = format!("{no_proxy},{METADATA_SERVICES}");
+            options.with_proxy_url(url).with_proxy_excludes(direct)
         }
-        _ => options,
+        // object_store takes the proxy of the system unless it has one. So it gets one that it uses for no host.
+        _ => options.with_proxy_url("http://unused.invalid").with_proxy_excludes("*"),
     }
 }

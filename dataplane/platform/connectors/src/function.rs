@@ -88,7 +88,7 @@ impl Function {
     pub async fn check(&self) -> Result<(), TransferError> {
         let url = match &self.callee {
             Callee::Lambda { region, endpoint, identity, .. } => {
-                identity.credential(&self.connector, region).await?;
+                identity.key_to_sign(&self.connector, region, endpoint).await?;
                 endpoint
             }
             Callee::Webhook { url, bearer_token } => {

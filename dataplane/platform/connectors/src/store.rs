@@ -8,6 +8,7 @@ use futures_util::future::BoxFuture;
 use object_store::path::Path;
 use object_store::{Attribute, Attributes, ObjectStore, PutOptions};
 
+use crate::http::TransferError;
 use crate::secrets::MissingSecret;
 
 /// Why an object could not be put into a bucket.
@@ -26,6 +27,9 @@ pub enum StoreError {
         /// The expected content.
         what: &'static str,
     },
+    /// The process has no credentials of its own that this server may get.
+    #[error("bucket {bucket}")]
+    Credentials { bucket: String, source: TransferError },
     #[error("directory is for leat standalone; on Kubernetes, use a bucket")]
     NoDirectories,
     #[error("bucket {bucket}: the server answered {code}")]

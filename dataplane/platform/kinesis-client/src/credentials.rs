@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, anyhow, ensure};
-use connectors::aws::Identity;
+use connectors::aws::OwnIdentity;
 use connectors::text::shorten;
 use model::{Clock, SystemClock, UnixMillis};
 use serde::Deserialize;
@@ -47,7 +47,7 @@ pub(crate) enum KeySource {
 pub(crate) enum Credentials {
     Fixed(Option<Arc<AccessKey>>),
     Process(Process),
-    Machine { identity: Identity, region: String },
+    Machine { identity: OwnIdentity, region: String },
 }
 
 pub(crate) struct Process {
@@ -91,7 +91,7 @@ impl Credentials {
                 process(words.map(str::to_owned).into(), true)
             }
             KeySource::Machine => {
-                Credentials::Machine { identity: Identity::new(None), region: region.to_owned() }
+                Credentials::Machine { identity: OwnIdentity::default(), region: region.to_owned() }
             }
         }
     }
@@ -105,7 +105,7 @@ impl Credentials {
             Credentials::Fixed(key) => Ok(key.clone()),
             Credentials::Process(process) => process.access_key(SystemClock.now()).await,
             Credentials::Machine { identity, region } => {
-                let key = identity.own(region).await.map_err(|error| {
+                let key = identity.key(region).await.map_err(|error| {
                     CallError::Credentials(format!(
                         "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or a profile. The role of this machine: {error}"
                     ))

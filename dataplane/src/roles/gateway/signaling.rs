@@ -17,7 +17,7 @@ pub(super) fn disconnect_deleted(
 ) {
     let list = move |channels: &ResourceCache<SignalingChannel>| -> HashSet<String> {
         let arn = |(namespace, channel): (String, Arc<_>)| {
-            let identity = Identity { region: region.clone(), account: account_id(&namespace) };
+            let identity = Identity::new(&region, &account_id(&namespace));
             channel_arn(&identity, &channel)
         };
         channels.all().into_iter().map(arn).collect()

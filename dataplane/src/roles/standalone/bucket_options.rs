@@ -69,7 +69,8 @@ impl BucketOptions {
             content => content.and_then(|content| Ok(serde_json::from_slice(&content)?)),
         };
         let options = options.with_context(|| format!("read {}", file.display()))?;
-        connectors::egress::configure()?;
+        let bindings = options.read_bindings()?;
+        connectors::egress::configure(&bindings)?;
         let stored = ConfigObjects::load(data_dir)?;
         // If a file with a Secret is gone, the error names that Secret.
         let files = Vec::from_iter(options.manifests.iter().filter(|it| it.exists()).cloned());
@@ -81,7 +82,7 @@ impl BucketOptions {
             Arc::new(secrets),
             options.region.as_deref().unwrap_or(aws::DEFAULT_REGION),
         )
-        .with_bindings(Arc::new(options.read_bindings()?))
+        .with_bindings(Arc::new(bindings))
         .with_files_dir(Some(files_dir));
         let (default, clock) = (options.read_default_tier()?, Arc::new(SystemClock));
         Ok(crate::tiers::start(

@@ -14,8 +14,8 @@ const CONSUMER_PATTERN: &str =
 const RESOURCE_PATTERN: &str = r"arn:aws.*:kinesis:.*:\d{12}:.*(stream|channel|queue)/\S+";
 const ARN_CHARS_MAX: usize = 2048;
 
-/// A parsed ARN, without region and account. With a single account, clients can use ARNs with a fictitious region and
-/// account. With several accounts, [`account_of_request`] has already selected the account.
+/// A parsed ARN, without region and account. [`aws_service::Call::authorize`] checks those. With several accounts,
+/// [`account_of_request`] has already selected the account.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Arn {
     pub(crate) resource: Resource,
@@ -239,7 +239,7 @@ mod tests {
 
     #[test]
     fn consumer_arns_can_be_parsed() {
-        let identity = Identity { region: "eu-west-1".into(), account: "123456789012".into() };
+        let identity = Identity::new("eu-west-1", "123456789012");
         let (stream, name) = ("clicks".parse().unwrap(), "fraud".parse().unwrap());
         let arn = consumer_arn(&identity, &stream, &name, UnixMillis(1_700_000_000_999));
         let consumer = ConsumerId { stream, name, created_seconds: 1_700_000_000 };

@@ -79,8 +79,9 @@ impl VideoService {
         headers: &HeaderMap,
     ) -> Result<Arc<VideoStream>, ApiError> {
         let header = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
-        let reference =
-            StreamReference::parse(header("x-amzn-stream-name"), header("x-amzn-stream-arn"))?;
+        let arn = header("x-amzn-stream-arn");
+        arn.map(|arn| self.identity().check_arn(arn)).transpose()?;
+        let reference = StreamReference::parse(header("x-amzn-stream-name"), arn)?;
         authorize(self, caller, ACTION, PERMISSION, video_target(self, reference)).await
     }
 }

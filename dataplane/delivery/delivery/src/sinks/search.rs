@@ -19,6 +19,7 @@ use bytes::Bytes;
 use connectors::Secrets;
 use connectors::http::{Connector, Reply, TransferError, send};
 use delivery_core::objects::{ErrorOutputType, Refusal, RefusedRecord};
+use futures_util::future::BoxFuture;
 use model::{Clock, DeliveryRecord};
 use reqwest::Url;
 use reqwest::header::CONTENT_TYPE;
@@ -218,6 +219,15 @@ impl Sink for SearchSink {
         batch: &'a Batch,
     ) -> Pin<Box<dyn Future<Output = BatchOutcome> + Send + 'a>> {
         Box::pin(self.attempt(batch))
+    }
+
+    fn check(&self) -> BoxFuture<'_, Result<(), String>> {
+        let sign = async {
+            self.credentials
+                .headers(&self.connector, &self.url.clone()?, &[], self.clock.now())
+                .await
+        };
+        Box::pin(async { sign.await.map(drop).map_err(|error| error.to_string()) })
     }
 
     fn error_output_type(&self) -> ErrorOutputType {

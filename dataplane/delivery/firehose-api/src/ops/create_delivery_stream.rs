@@ -17,6 +17,7 @@ use super::{parse_name, tags};
 use crate::destination::{self, Destinations, GivenDestination};
 use crate::draft::Draft;
 use crate::errors::FIREHOSE;
+use crate::secrets::check_addresses;
 use crate::service::{FirehoseService, HasKey};
 use crate::source::{self, DirectPutSource, KinesisStreamSource, TYPES};
 use crate::sse::{self, EncryptionInput};
@@ -86,6 +87,8 @@ pub(crate) async fn run(
     let (destination, has_key) = (destinations.only_one()?, &service.options.has_key);
     let stream = request.configure(new, &destination, service.identity(), has_key)?;
     service.options.validate(&stream)?;
+    let given = Vec::from_iter(stream.secrets.keys().cloned());
+    check_addresses(None, &stream, &given, &service.options.bindings)?;
     let stored = service.options.catalog.create(stream).await;
     let stored = stored.map_err(|error| FIREHOSE.not_changed(&error, service.identity()))?;
     Ok(Body(Output { delivery_stream_arn: arn(service.identity(), &stored.name) }))
@@ -108,7 +111,14 @@ impl Request {
         }
         stream.spec.tags = tags::to_map(self.Tags.as_deref().unwrap_or_default())?;
         let (before, given) = (Value::Null, Value::Null);
-        let mut draft = Draft { stream: &mut stream, identity, base: "", before, given };
+        let mut draft = Draft {
+            stream: &mut stream,
+            identity,
+            base: "",
+            before,
+            given,
+            given_secrets: Vec::new(),
+        };
         source::apply(
             self.DeliveryStreamType.as_deref(),
             self.DirectPutSourceConfiguration.as_ref(),

@@ -11,6 +11,7 @@ use resource_rules::secret_names;
 use super::{Empty, parse_name};
 use crate::destination::{self, DestinationKind, Destinations, ID};
 use crate::errors;
+use crate::secrets::check_addresses;
 use crate::service::FirehoseService;
 use crate::target::{Call, DeliveryStreamTarget, redirected, stream_target};
 use crate::texts::{DESTINATION_ID, NAME, VERSION_ID};
@@ -56,7 +57,7 @@ pub(crate) async fn run(
             return Err(missing.clone());
         }
         let before = stream.clone();
-        destination::update(&given, stream, service.identity())?;
+        let given_secrets = destination::update(&given, stream, service.identity())?;
         let visible = |of: &DeliveryStream| {
             // Earlier versions described these two settings, but stored them in a form with another effect.
             let tables = of.spec.destination.iceberg.as_ref().map(|it| it.tables.clone());
@@ -67,6 +68,7 @@ pub(crate) async fn run(
             return Ok(false);
         }
         service.options.validate(stream)?;
+        check_addresses(Some(&before), stream, &given_secrets, &service.options.bindings)?;
         stream.destination_version += 1;
         stream.updated = Some(service.now());
         Ok(true)

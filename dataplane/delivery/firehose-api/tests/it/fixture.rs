@@ -148,6 +148,9 @@ impl Authorizer for ListedAccess {
     }
 }
 
+/// The fixture has no check that would compare the addresses.
+const BINDINGS: &str = r#"[{"secrets": [{"names": ["k", "theirs", "warehouse"], "secretName": "offered", "urls": []}]}]"#;
+
 pub(crate) struct Fixture {
     pub(crate) service: FirehoseService,
     pub(crate) catalog: Arc<MemoryCatalog>,
@@ -167,8 +170,9 @@ impl Fixture {
             catalog: Arc::clone(&catalog) as _,
             intake: Arc::clone(&intake) as Arc<dyn Intake>,
             clock: Arc::new(TestClock(AtomicU64::new(1_700_000_000_000))),
-            identity: Identity { region: "eu-west-1".into(), account: ACCOUNT.into() },
+            identity: Identity::new("eu-west-1", ACCOUNT),
             random: || 7,
+            bindings: Arc::new(resource_rules::bindings::parse_json(BINDINGS).unwrap()),
             check: Arc::new(|_| Ok(())),
             delivery_error: Arc::new(|_| None),
             has_key: Arc::new(|key| key == "alias/aws/kinesis" || key.ends_with(":key/managed")),

@@ -315,3 +315,69 @@ async fn an_http_endpoint_can_end_its_backup_of_all_records() {
     fixture.call("UpdateDestination", update("1", fewer)).await.unwrap();
     assert_eq!(json!(fixture.stream("s").spec.backup)["mode"], "FailedOnly");
 }
+
+#[tokio::test]
+async fn a_secret_goes_only_to_the_address_for_which_it_was_given() {
+    let fixture = Fixture::with(json!({"SplunkDestinationConfiguration": splunk()})).await;
+    let change = async |members: Value| {
+        let version = fixture.stream("s").destination_version.to_string();
+        let members = json!({"SplunkDestinationUpdate": members});
+        fixture.call("UpdateDestination", update(&version, members)).await.err().unwrap_or_default()
+    };
+    let other = json!({"HECEndpoint": "https://other:8088"});
+    assert!(change(other.clone()).await.contains("splunk-hec-token was given for another address"));
+    assert_eq!(change(with(other, json!({"HECToken": "secret-token"}))).await, "");
+
+    let named = |name: &str| {
+        let arn = format!("arn:aws:secretsmanager:eu-west-1:000000000000:secret:{name}");
+        json!({"SecretsManagerConfiguration": {"Enabled": true, "SecretARN": arn}})
+    };
+    assert!(
+        change(named("private"))
+            .await
+            .contains("secret private is not offered for https://other:8088")
+    );
+    let new = json!({"DeliveryStreamName": "t", "SplunkDestinationConfiguration": with(splunk(), named("s-delivery"))});
+    fixture
+        .check_refused(
+            "CreateDeliveryStream",
+            new,
+            "InvalidArgumentException: The secret s-delivery",
+        )
+        .await;
+
+    // As by a manifest.
+    fixture.edit("s", |it| {
+        it.spec.destination.splunk.as_mut().unwrap().hec_token_ref.name = "private".into()
+    });
+    assert_eq!(
+        change(json!({"HECEndpoint": "https://other:8088/", "HECEndpointType": "Event"})).await,
+        ""
+    );
+    assert!(
+        change(json!({"HECEndpoint": "https://third"}))
+            .await
+            .contains("secret private is not offered")
+    );
+}
+
+#[tokio::test]
+async fn the_key_of_a_bucket_goes_to_no_other_database() {
+    let user = json!({"Username": "u", "Password": "hunter2!"});
+    let redshift = json!({
+        "RoleARN": ROLE, "ClusterJDBCURL": "jdbc:redshift://db:5439/x", "CopyCommand": {"DataTableName": "t"},
+        "S3Configuration": bucket(),
+    });
+    let fixture =
+        Fixture::with(json!({"RedshiftDestinationConfiguration": with(redshift, user.clone())}))
+            .await;
+    let entry = json!({"name": "lake", "key": "key"});
+    let key = serde_json::from_value(json!({"accessKeyIdRef": entry, "secretAccessKeyRef": entry}))
+        .unwrap();
+    fixture.edit("s", |it| it.spec.destination.redshift.as_mut().unwrap().s3.credentials = key);
+    let other = with(user, json!({"ClusterJDBCURL": "jdbc:redshift://other:5439/x"}));
+    let change = update("1", json!({"RedshiftDestinationUpdate": other}));
+    fixture
+        .check_refused("UpdateDestination", change, "InvalidArgumentException: The secret lake")
+        .await;
+}

@@ -37,7 +37,7 @@ pub(crate) struct Things {
 
 impl Default for Things {
     fn default() -> Things {
-        let identity = Identity { region: "x".into(), account: "000000000000".into() };
+        let identity = Identity::new("x", "000000000000");
         Things {
             identity,
             names: Mutex::default(),

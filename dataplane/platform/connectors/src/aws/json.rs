@@ -89,7 +89,7 @@ impl JsonApi {
     /// # Errors
     /// The credentials are missing, or the server is unreachable.
     pub async fn check(&self) -> Result<(), TransferError> {
-        self.identity.credential(&self.connector, &self.region).await?;
+        self.identity.key_to_sign(&self.connector, &self.region, self.url.as_str()).await?;
         self.connector.check(self.url.as_str()).await
     }
 

@@ -9,7 +9,7 @@ use reqwest::header::{HeaderMap, HeaderName, HeaderValue};
 use resource_rules::delivery::{S3Bucket, TlsSettings};
 
 use super::{client_options, failed, line, malformed};
-use crate::aws;
+use crate::aws::{self, OwnIdentity};
 use crate::secrets::Secrets;
 use crate::store::StoreError;
 
@@ -49,7 +49,7 @@ pub(super) async fn find_region(
 }
 
 /// Reads the secrets and opens the bucket.
-pub(super) fn open(
+pub(super) async fn open(
     s3: &S3Bucket,
     region: &str,
     secrets: &dyn Secrets,
@@ -65,7 +65,16 @@ pub(super) fn open(
         );
         options = options.with_default_headers(HeaderMap::from_iter([header]));
     }
-    let builder = builder(s3, endpoint, region, secrets)?;
+    let mut builder = builder(s3, endpoint.clone(), region, secrets)?;
+    if s3.credentials.is_none() {
+        // Without an endpoint, the name can become a part of the host.
+        let of_aws = || aws::aws_endpoint(&format!("{}.s3", s3.name), region);
+        let (identity, address) = (OwnIdentity::default(), endpoint.unwrap_or_else(of_aws));
+        let no_key = |source| StoreError::Credentials { bucket: s3.name.clone(), source };
+        identity.key_to_sign(region, &address).await.map_err(no_key)?;
+        builder =
+            builder.with_credentials(identity.provider(region).await.map_err(no_key)?.clone());
+    }
     let store = builder.with_client_options(options).with_retry(retry).build();
     Ok(Arc::new(store.map_err(|source| failed(&s3.name, source))?))
 }
@@ -87,7 +96,7 @@ fn builder(
                 None => builder,
             }
         }
-        None => aws::own_settings(region),
+        None => aws::own::settings(region),
     };
     // The certificate of S3 covers no bucket names with dots.
     let is_path_style = s3.force_path_style.unwrap_or(endpoint.is_some() || s3.name.contains('.'));

@@ -26,6 +26,9 @@ pub struct Bindings {
     pub(super) catalogs: Option<Vec<CatalogBinding>>,
     pub(super) domains: Vec<DomainBinding>,
     pub(super) secrets: Vec<SecretBinding>,
+    /// Further servers that may get the identity of the process.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) identity_urls: Vec<String>,
     /// These two give pods the identity of a cloud.
     pub service_account_annotations: BTreeMap<String, String>,
     pub pod_labels: BTreeMap<String, String>,
@@ -93,6 +96,19 @@ impl Bindings {
         secret_entries(self).into_iter().chain(of_secrets).collect()
     }
 
+    /// The servers that may get the identity of the process, beside those of AWS.
+    #[must_use]
+    pub fn identity_urls(&self) -> Vec<String> {
+        let buckets = self.buckets.iter().flatten().flat_map(|it| &it.endpoint);
+        let functions = self.functions.iter().flatten().flat_map(|it| &it.endpoint);
+        let catalogs = self.catalogs.iter().flatten();
+        let catalogs =
+            catalogs.flat_map(|it| it.rest.iter().map(|rest| &rest.uri).chain(&it.endpoint));
+        let domains = self.domains.iter().map(|it| &it.endpoint);
+        let all = self.identity_urls.iter().chain(buckets).chain(functions).chain(catalogs);
+        all.chain(domains).cloned().collect()
+    }
+
     /// Adds bindings with less priority.
     pub(super) fn with(mut self, later: Bindings) -> Bindings {
         fn joined<T>(first: Option<Vec<T>>, later: Option<Vec<T>>) -> Option<Vec<T>> {
@@ -103,6 +119,7 @@ impl Bindings {
         }
         self.domains.extend(later.domains);
         self.secrets.extend(later.secrets);
+        self.identity_urls.extend(later.identity_urls);
         Bindings {
             buckets: joined(self.buckets, later.buckets),
             functions: joined(self.functions, later.functions),

@@ -110,6 +110,11 @@ fn check(path: &str, item: &Bindings, refusals: &mut Refusals) {
         ];
         refusals.exactly_one(&format!("{path}.domains[{at}].credentials"), &parts);
     }
+    for (at, url) in item.identity_urls.iter().enumerate() {
+        if !url.starts_with("jdbc:redshift://") {
+            urls.push((format!("{path}.identityUrls[{at}]"), Some(url)));
+        }
+    }
     for (field, url) in urls {
         if let Some(url) = url.filter(|url| host(url).is_none()) {
             refusals.refuse(

@@ -73,7 +73,7 @@ impl Fixture {
             catalog: Arc::clone(&catalog) as Arc<dyn Catalog>,
             shards: shards.clone(),
             clock: Arc::clone(&clock) as Arc<dyn Clock>,
-            identity: Identity { region: "us-east-1".into(), account: "000000000000".into() },
+            identity: Identity::new("us-east-1", "000000000000"),
             random: || 7,
             keys: Arc::new(MasterKeys::parse(&MasterKeys::new_file()).unwrap()),
             metrics: Metrics::register(&mut Registry::default()),

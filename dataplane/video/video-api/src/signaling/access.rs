@@ -57,6 +57,7 @@ impl VideoService {
         let signaling = self.signaling()?;
         let named = parameter(query, CHANNEL);
         let named = named.ok_or_else(|| invalid_argument("X-Amz-ChannelARN is required."))?;
+        self.identity().check_arn(&named)?;
         let (action, permission, member) = match role {
             Role::Master => ("kinesisvideo:ConnectAsMaster", MASTER, Member::Master),
             Role::Viewer => {

@@ -97,12 +97,16 @@ impl Wire {
 
     /// Connects without a login, which would resume a paused cluster.
     pub(super) async fn check(&self) -> Result<(), LoadError> {
+        self.access().await?;
         connection::open(&self.url, self.tls()?).await.map(drop)
     }
 
     async fn access(&self) -> Result<Option<Arc<AwsCredential>>, TransferError> {
         let Some(identity) = &self.access else { return Ok(None) };
-        Ok(Some(identity.credential(&self.connector, &self.region).await?))
+        let JdbcUrl { host, port, .. } = &self.url;
+        let host = if host.contains(':') { format!("[{host}]") } else { host.clone() };
+        let address = format!("jdbc:redshift://{host}:{port}");
+        Ok(Some(identity.key_to_hand_over(&self.connector, &self.region, &address).await?))
     }
 
     /// The login parameters. Secrets are read for each connection.

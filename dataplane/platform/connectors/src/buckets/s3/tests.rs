@@ -55,7 +55,8 @@ async fn uploads_have_a_checksum_and_are_signed_for_the_region() {
         };
         let bucket = with_key(&secrets, bucket);
         let region = region(&bucket, "eu-south-1").unwrap();
-        let store = open(&bucket, &region, &secrets, RetryConfig::default(), Acl::None).unwrap();
+        let store =
+            open(&bucket, &region, &secrets, RetryConfig::default(), Acl::None).await.unwrap();
         let put = store.put_opts(&"a".into(), "body".into(), put_options(None)).await;
         put.unwrap();
         let received = server.received();
