@@ -6,8 +6,9 @@
 - latency: one client puts 100 records of 1 kB, and gets them. Rounds without others alternate with rounds beside 100
   clients that stall and 100 that trickle at 100 kbit/s. Half of each put 10 MB, and half get as much. Such a client
   starts again when the server has refused or disconnected it.
-- speed: both builds run at the same time, and write and read 100 MB in alternating order. A ratio is the median of the
-  ratios of the rounds.
+- speed: both builds run at the same time, and write and read 100 MB in alternating order, for 10 rounds. Then they
+  start anew, because two processes of one build can differ by several percent. A ratio is the mean of the starts'
+  medians.
 - idle: 200 SQL applications with a window, and 200 delivery streams. Each has processed a record.
 """
 
@@ -32,6 +33,7 @@ SHARD = "shardId-000000000000"
 CLIENTS_OF_EACH_KIND = 50
 TRICKLE_BYTES, TRICKLE_SECONDS = 1_250, 0.1
 LATENCY_SECONDS = 15
+ROUNDS_PER_START = 10
 IDLE_RESOURCES = 200
 # The first checkpoints are over after this time, and the measurement then covers all periodic work.
 SETTLE_SECONDS, IDLE_SECONDS = 75, 600
@@ -142,21 +144,30 @@ def write_and_read(port: int, process: int) -> tuple[Result, Result]:
     return measure([process], load, write), reads.read("get-records", port, [process], load, None)
 
 
-def speed(baseline: Path, rounds: int) -> None:
-    run("go", "build", "-C", ROOT / "dataplane/bench/clients", "-o", reads.PROGRAM, "./reads")
-    programs = dict(zip(free_ports(2), [kinesis.LEAT, baseline], strict=True))
+def compare(baseline: Path, order: int) -> list[list[tuple[Result, Result]]]:
+    """Starts both builds. Returns their results in each round."""
+    programs = dict(zip(free_ports(2), [kinesis.LEAT, baseline][::order], strict=True))
     commands = {port: kinesis.standalone_command(port, True, it, DATA / str(port)) for port, it in programs.items()}
     with running(commands) as processes:
-        servers, pairs = list(zip(programs, processes, strict=True)), []
+        servers, pairs = list(zip(programs, processes, strict=True))[::order], []
         for port in programs:
             kinesis.bench(f"http://127.0.0.1:{port}", 1, "--create", "--keep", "--shards=4")
-        for number in range(rounds):
-            order = 1 if number % 2 else -1
-            pairs.append([write_and_read(*server) for server in servers[::order]][::order])
+        for turn in ROUNDS_PER_START // 2 * [order, -order]:
+            pairs.append([write_and_read(*server) for server in servers[::turn]][::turn])
+    for port in programs:
+        shutil.rmtree(DATA / str(port))
+    return pairs
+
+
+def speed(baseline: Path, starts: int) -> None:
+    run("go", "build", "-C", ROOT / "dataplane/bench/clients", "-o", reads.PROGRAM, "./reads")
+    runs = [compare(baseline, (-1) ** number) for number in range(starts)]
     for at, operation in enumerate(["PutRecords", "GetRecords"]):
-        low, ratio, high = statistics.quantiles(own[at][0] / other[at][0] for own, other in pairs)
-        own, other = (sum(pair[side][at].server_milliseconds_per_megabyte or 0 for pair in pairs) for side in [0, 1])
-        print(f"{operation}: {ratio:.2f} of the speed (quartiles {low:.2f}, {high:.2f}), {own / other:.2f} of the CPU")
+        ratios = [statistics.median(own[at][0] / other[at][0] for own, other in pairs) for pairs in runs]
+        ratio, error = statistics.geometric_mean(ratios), statistics.stdev(ratios) / starts**0.5
+        results = [[side[at].server_milliseconds_per_megabyte or 0 for side in pair] for it in runs for pair in it]
+        own, other = map(sum, zip(*results, strict=True))
+        print(f"{operation}: {ratio:.3f} of the speed (standard error {error:.3f}), {own / other:.3f} of the CPU")
 
 
 def idle(seconds: int) -> None:
@@ -188,14 +199,14 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--latency-rounds", type=int, default=4, help="0 leaves the part out")
     parser.add_argument("--baseline", type=Path, help="another build of leat, for the comparison of speed")
-    parser.add_argument("--speed-rounds", type=int, default=60)
+    parser.add_argument("--speed-starts", type=int, default=20)
     parser.add_argument("--idle-seconds", type=int, default=IDLE_SECONDS, help="0 leaves the part out")
     options = parser.parse_args()
     prepare_work()
     if options.latency_rounds:
         latency(options.latency_rounds)
     if options.baseline:
-        speed(options.baseline, options.speed_rounds)
+        speed(options.baseline, options.speed_starts)
     if options.idle_seconds:
         idle(options.idle_seconds)
     shutil.rmtree(DATA)
