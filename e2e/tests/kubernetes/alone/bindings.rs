@@ -93,6 +93,12 @@ fn a_pipeline_of_the_api_needs_only_the_chart_and_another_namespace_gets_nothing
         "Degraded",
         &["True", "bucket lake has no binding"],
     );
+    let manifest = "apiVersion: leat.dev/v1alpha1\nkind: DeliveryStream\nmetadata: {name: secret}\n\
+        spec: {backup: {s3: {bucket: shared}}, destination: {httpEndpoint: \
+        {url: 'http://127.0.0.1:1/collect', accessKeyRef: {name: prod-collector, key: api_key}}}}";
+    other.namespace.apply(manifest).unwrap();
+    let missing = "there is no entry api_key in Secret prod-collector";
+    other.wait_for_condition("dstream/secret", "Ready", &["False", missing]);
     let copies = r#"go-template={{range .items}}{{with index .data "bound-secrets.json"}}{{base64decode .}}{{end}}{{end}}"#;
     assert_eq!(other.kubectl(&["get", "secrets", "-o", copies]), "{}{}");
 }
