@@ -17,9 +17,9 @@ crds:
   # Without the Job, apply them yourself (docs/upgrades.md).
   upgrade: true
 
-# The number of pods that store each record of the streams, delivery streams, video streams and lease tables
-# that the AWS API creates: 1, 3 or 5. Existing resources keep their number.
-defaultReplicas: 1
+# The number of pods that store each record of new streams, delivery streams, video streams and lease tables that name
+# none: 1, 3 or 5. With 0, they get 3 if three nodes can run them, and 1 otherwise. Existing resources keep their number.
+defaultReplicas: 0
 
 # Raises the format level of all volumes with records, and restarts their pods. Level 2 compresses older records,
 # level 3 recognizes retries after a restart, and level 4 makes small writes to many shards faster.
@@ -92,21 +92,20 @@ log: info
 
 # TLS for the AWS endpoint.
 tls:
-  # none         plain HTTP. Clients are still authenticated by SigV4, but the data is not encrypted.
-  # secret       the certificate in your Secret `secretName`, with tls.crt and tls.key.
-  # selfSigned   a certificate of an authority that is created at the first installation and kept by
-  #              upgrades. Clients must trust ca.crt in the Secret leat-tls. This mode needs Helm's access
-  #              to the cluster. Do not use it with `helm template` or Argo CD, which would create a new
-  #              authority each time.
+  # selfSigned   a certificate that the operator issues and renews, from an authority of its own.
+  # secret       the certificate in your Secret `secretName`, with tls.crt, tls.key, and ca.crt for a private authority.
   # certManager  a certificate in the Secret leat-tls that cert-manager creates and renews.
-  mode: none
+  # none         plain HTTP. Records, tokens and temporary keys can be read on the network.
+  mode: selfSigned
+  # True to accept plain HTTP beside TLS, while clients change to it. A forwarded port needs no TLS in any case.
+  # When not set, it is false, but an upgrade stops if the gateways have accepted plain HTTP so far.
+  allowPlainText: null
   # Mode secret: the name of the Secret.
   secretName: ""
   # Modes selfSigned and certManager: more names for the certificate, besides those of the Service.
   extraNames: []
   selfSigned:
-    # The validity of the certificate in days. To replace the certificate, delete the Secret
-    # leat-tls and upgrade.
+    # The validity of the authority in days. The operator renews it after half of this time.
     days: 3650
   certManager:
     issuer:
@@ -199,14 +198,17 @@ flink:
     secretName: ""
 
 rbac:
-  # Adds the ClusterRoles leat-view and leat-edit to Kubernetes' own ClusterRoles view, edit and
-  # admin: users who may edit a namespace may then also put records there. The two ClusterRoles
+  # Adds leat-view-resources to Kubernetes' own ClusterRole view, and leat-edit to edit and admin:
+  # users who may edit a namespace may then also read and put records there. Leat's ClusterRoles
   # exist in any case, because access keys are bound to them. With kubectl, leat-edit equals the
   # right to create pods, and gives access to the encryption keys of the namespace.
   aggregate: true
+  # True to let `view` read records, video and leases too, as leat-view does.
+  # When not set, it is false, but an upgrade stops if `view` could read them so far.
+  viewReadsData: null
 
 networkPolicy:
-  # Allows only connections to the AWS endpoint and to the operator's metrics. Requires a network
+  # Allows only connections to the AWS endpoint and to metrics. Requires a network
   # plugin that enforces NetworkPolicies. (Streams and Flink always have a NetworkPolicy, which the
   # operator creates. Without such a plugin, every pod can reach Flink's ports, which have no login.)
   enabled: false
@@ -255,6 +257,5 @@ seccomp:
 tests:
   accessKey:
     # Also puts 1,000 records into a new stream, reads them, and deletes the stream. For this, the
-    # chart creates an access key that may edit the streams in the release's namespace. Only with
-    # tls.mode none.
+    # chart creates an access key that may edit the streams in the release's namespace.
     create: false

@@ -1,4 +1,4 @@
-//! Serves metrics and health checks of processes without an AWS endpoint.
+//! Serves metrics and health checks on a port of their own.
 
 use std::convert::Infallible;
 use std::sync::Arc;

@@ -4,7 +4,6 @@ use std::ffi::OsString;
 use std::net::{IpAddr, SocketAddr};
 use std::path::{PathBuf, absolute};
 
-use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Parser, Subcommand};
 use model::FormatLevel;
 use resource_rules::bindings::{self, Bindings, ClusterBindings};
@@ -254,6 +253,9 @@ pub(crate) struct StandaloneArgs {
     /// Listen on this address. Addresses other than loopback require --credentials-file.
     #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:4567")]
     pub(crate) listen: SocketAddr,
+    /// Serve /metrics on this address, without an access key. On --listen, only local clients get them.
+    #[arg(long, value_name = "ADDRESS")]
+    pub(crate) metrics_listen: Option<SocketAddr>,
     /// The URL at which clients of video streams reach this server, for GetDataEndpoint. Default: the address
     /// of --listen.
     #[arg(long, value_name = "URL")]
@@ -434,6 +436,9 @@ pub(crate) struct GatewayArgs {
     /// The private key of --tls-cert (PEM).
     #[arg(long, value_name = "FILE", requires = "tls_cert")]
     pub(crate) tls_key: Option<PathBuf>,
+    /// Accept requests without TLS from all clients, and not only through a forwarded port.
+    #[arg(long, requires = "tls_cert")]
+    pub(crate) allow_plain_text: bool,
     /// The directory with tls.crt, tls.key and ca.crt for connections to the pods that store shards.
     #[arg(long, value_name = "DIR")]
     pub(crate) node_tls_dir: PathBuf,
@@ -456,11 +461,6 @@ pub(crate) struct GatewayArgs {
     /// Its folder `models` gets the downloaded models of face collections.
     #[arg(long, value_name = "DIR")]
     pub(crate) catalog_copy: Option<PathBuf>,
-    /// The number of pods that store each record of the streams, delivery streams, video streams and
-    /// lease tables that clients create.
-    #[arg(long, value_name = "COUNT", default_value = "1",
-        value_parser = PossibleValuesParser::new(["1", "3", "5"]).try_map(|count| count.parse::<u32>()))]
-    pub(crate) default_replicas: u32,
     /// Refuse applications on Apache Flink without a bucket of their own, because the operator has none for them.
     #[arg(long, env = "LEAT_NO_FLINK_BUCKET")]
     pub(crate) no_flink_bucket: bool,

@@ -91,9 +91,9 @@ macro_rules! kinds {
                 })
             }
 
-            pub(crate) fn catalogs(&self, namespace: &str, replicas: u32, installation: &resource_rules::Installation) -> Catalogs {
+            pub(crate) fn catalogs(&self, namespace: &str, installation: &resource_rules::Installation) -> Catalogs {
                 Catalogs { $($field: Arc::new(
-                    Namespace::new(&self.$field, namespace).with_replicas(replicas).with_installation(installation.clone()),
+                    Namespace::new(&self.$field, namespace).with_installation(installation.clone()),
                 ),)* }
             }
 

@@ -1,6 +1,6 @@
 //! The HTTP server: connections, TLS, health, metrics and the console. Requests for AWS services go to [`endpoint`].
 
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Once};
 use std::time::Duration;
@@ -20,13 +20,14 @@ use tokio::net::{TcpListener, TcpStream};
 
 use crate::accounts::Accounts;
 use crate::services;
-use crate::tls::EndpointTls;
+use crate::tls::{self, EndpointTls};
 pub(crate) use console::{Console, PATH as CONSOLE_PATH};
 #[cfg(feature = "kubernetes")]
 pub(crate) use dashboard::Dashboards;
 use endpoint::Endpoint;
 pub(crate) use local_clients::{LocalClients, host_name};
 pub(crate) use memory::RequestMemory;
+pub(crate) use plain_text::PlainText;
 use response::{ReplyBody, error, plain, typed};
 pub(crate) use signaling::Channels;
 #[cfg(feature = "kubernetes")]
@@ -44,6 +45,7 @@ mod dashboard;
 mod endpoint;
 mod local_clients;
 mod memory;
+mod plain_text;
 mod response;
 mod revocation;
 mod signaling;
@@ -74,9 +76,12 @@ pub(crate) struct ServerOptions {
     /// `None` if requests need an access key.
     pub(crate) local_clients: Option<LocalClients>,
     pub(crate) tls: Option<EndpointTls>,
+    /// Who may leave out TLS, if the server has it.
+    pub(crate) plain_text: PlainText,
     pub(crate) memory: RequestMemory,
     pub(crate) readiness: Readiness,
-    pub(crate) registry: Arc<Registry>,
+    /// The metrics for clients on the same host. `None` if only their own port has them.
+    pub(crate) local_metrics: Option<Arc<Registry>>,
     pub(crate) channels: Channels,
     pub(crate) console: Console,
     /// `None` if there are no applications on Apache Flink.
@@ -89,6 +94,13 @@ pub(crate) struct ServerOptions {
 struct ClientInfo {
     ip: IpAddr,
     is_secure: bool,
+}
+
+impl ClientInfo {
+    /// Not all loopback addresses count, because Istio passes clients of the network on from 127.0.0.6.
+    fn is_local(self) -> bool {
+        self.ip == Ipv4Addr::LOCALHOST || self.ip == Ipv6Addr::LOCALHOST
+    }
 }
 
 /// A connection: its client, and its part in the sharing of memory, which can close it.
@@ -178,7 +190,7 @@ impl Server {
 
     async fn admit(&self, socket: TcpStream, ip: IpAddr, watcher: Watcher) {
         // Policies name clients of IPv4 by that address, also on a socket of IPv6.
-        let peer = ClientInfo { ip: ip.to_canonical(), is_secure: self.options.tls.is_some() };
+        let peer = ClientInfo { ip: ip.to_canonical(), is_secure: false };
         let Some(open) = self.options.memory.connections.admit(peer.ip).await else { return };
         let admitted = Arc::clone(&open.connection);
         let served = self.clone().connection(socket, peer, open, watcher);
@@ -201,16 +213,22 @@ impl Server {
         let _ = socket.set_nodelay(true);
         let _ = rustix::net::sockopt::set_tcp_user_timeout(&socket, REPLY_STUCK_MILLIS_MAX);
         let _ = socket2::SockRef::from(&socket).set_tcp_notsent_lowat(UNSENT_BYTES_MAX);
+        let is_tls = async || {
+            let first = tokio::time::timeout(HEADER_READ_MAX, tls::is_handshake(&socket)).await;
+            // The handshake ends a connection that is silent or closed.
+            !matches!(first, Ok(Ok(false)))
+        };
         match &self.options.tls {
-            None => self.clone().http(socket, peer, open, watcher).await,
-            Some(tls) => {
-                let handshake = tls.acceptor().accept(socket);
+            Some(tls) if is_tls().await => {
+                let (handshake, peer) =
+                    (tls.acceptor().accept(socket), ClientInfo { is_secure: true, ..peer });
                 match tokio::time::timeout(HANDSHAKE_MAX, handshake).await {
                     Ok(Ok(socket)) => self.clone().http(socket, peer, open, watcher).await,
                     Ok(Err(error)) => tracing::debug!(%error, "TLS handshake failed"),
                     Err(_) => tracing::debug!("TLS handshake timed out"),
                 }
             }
+            _ => self.clone().http(socket, peer, open, watcher).await,
         }
     }
 
@@ -270,12 +288,13 @@ impl Server {
         let from_browser = request.headers().contains_key(header::ORIGIN);
         let (method, path) = (request.method().clone(), request.uri().path().to_owned());
         let mut response = match (&method, path.as_str()) {
-            (&Method::GET, "/metrics") => self.metrics(connection),
             (&Method::GET, "/livez") => plain(StatusCode::OK, "ok\n"),
             (&Method::GET, "/readyz") if self.options.readiness.is_ready() => {
                 plain(StatusCode::OK, "ok\n")
             }
             (&Method::GET, "/readyz") => plain(StatusCode::SERVICE_UNAVAILABLE, "not ready\n"),
+            _ if self.refuses(connection.peer) => plain_text::refusal(),
+            (&Method::GET, "/metrics") => self.metrics(connection),
             #[cfg(feature = "kubernetes")]
             _ if path.starts_with(dashboard::PATH) => match &self.options.dashboards {
                 Some(dashboards) => dashboards.respond(request).await,
@@ -309,8 +328,18 @@ impl Server {
         response
     }
 
+    fn refuses(&self, peer: ClientInfo) -> bool {
+        self.options.tls.is_some() && !peer.is_secure && !self.options.plain_text.admits(peer.ip, peer.is_local())
+    }
+
     fn metrics(&self, connection: &Connection) -> Response<ReplyBody> {
-        let Ok(text) = telemetry::metrics_text(&self.options.registry) else {
+        // Metrics name resources, and need no access key.
+        let is_local = connection.peer.is_local();
+        let Some(registry) = self.options.local_metrics.as_ref().filter(|_| is_local) else {
+            let text = "Metrics have their own port: 8080 of a gateway, or that of --metrics-listen.\n";
+            return plain(StatusCode::NOT_FOUND, text);
+        };
+        let Ok(text) = telemetry::metrics_text(registry) else {
             return plain(StatusCode::INTERNAL_SERVER_ERROR, "metrics could not be written\n");
         };
         match self.options.memory.hold_reply(&connection.client(None), text.into(), 0) {

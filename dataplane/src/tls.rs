@@ -11,6 +11,7 @@ use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use rustls::server::{ParsedCertificate, WebPkiClientVerifier};
 use rustls::{ClientConfig, RootCertStore, ServerConfig};
+use tokio::net::TcpStream;
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
 /// A value that is loaded from files, and loaded again when the watched file changes.
@@ -89,6 +90,13 @@ impl EndpointTls {
     pub(crate) fn acceptor(&self) -> TlsAcceptor {
         self.0.current()
     }
+}
+
+/// True if the client begins with TLS. Its first byte stays unread.
+pub(crate) async fn is_handshake(socket: &TcpStream) -> std::io::Result<bool> {
+    let mut first = [0];
+    socket.peek(&mut first).await?;
+    Ok(first == [u8::from(rustls::ContentType::Handshake)])
 }
 
 fn endpoint(cert: &Path, key: &Path) -> anyhow::Result<TlsAcceptor> {

@@ -4,6 +4,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Parser, Subcommand};
 use model::FormatLevel;
 use operator_core::manifests::{FlinkStorage, Settings, scheduling_error};
@@ -15,6 +16,7 @@ use resources::tiered_storage::TieredStorage;
 use telemetry::LogFormat;
 
 use crate::controllers::stream::Pace;
+use crate::trust::endpoint::Source;
 
 /// The environment variables that the operator passes on to the pods that connect to destinations. Those of
 /// video streams are among them.
@@ -36,7 +38,7 @@ pub(crate) enum Command {
     /// Create or upgrade the custom resource definitions. Those of a later version stay as they are.
     ///
     /// `helm install` and `helm upgrade` run this command.
-    ApplyCrds,
+    ApplyCrds(UpgradeChecks),
     /// Reconcile Leat's resources in all namespaces.
     ///
     /// Several operators can run at the same time: the holder of the Lease is the leader, and the others
@@ -49,6 +51,17 @@ pub(crate) enum Command {
     ///
     /// `helm uninstall` runs this command. It deletes nothing, and a new operator reverts the changes.
     Detach,
+}
+
+/// Helm makes these checks itself if it can read the cluster, which `helm template` and Argo CD cannot.
+#[derive(clap::Args)]
+pub(crate) struct UpgradeChecks {
+    /// Fail with this message, and change nothing, if the gateways in this namespace accept requests without TLS.
+    #[arg(long, value_name = "MESSAGE")]
+    pub(crate) stop_if_plain_text: Option<String>,
+    /// The same if Kubernetes' role `view` can read records.
+    #[arg(long, value_name = "MESSAGE")]
+    pub(crate) stop_if_view_reads_data: Option<String>,
 }
 
 #[derive(clap::Args)]
@@ -84,6 +97,11 @@ pub(crate) struct RunArgs {
     /// imagePullSecrets, priorityClassName, affinity, topologySpreadConstraints, nodeSelector and tolerations.
     #[arg(long, default_value = "{}", value_name = "JSON", value_parser = parse_pod_defaults)]
     pod_defaults: PodSettings,
+
+    /// The replicas of new resources that name none. Default: 3 if three nodes can run them, and 1 otherwise.
+    #[arg(long, value_name = "COUNT",
+        value_parser = PossibleValuesParser::new(["1", "3", "5"]).try_map(|count| count.parse::<u32>()))]
+    default_replicas: Option<u32>,
 
     /// The servers and credentials for the names of AWS, in the form of the chart's value `bindings`.
     #[arg(long, env = bindings::VARIABLE, default_value = "[]", value_name = "JSON")]
@@ -128,9 +146,18 @@ pub(crate) struct RunArgs {
     #[arg(long, default_value = "http://leat:4567", value_name = "URL")]
     endpoint: String,
 
-    /// The CA certificate of the endpoint, in PEM. Ignored if the file does not exist.
-    #[arg(long, value_name = "FILE")]
-    endpoint_ca_file: Option<PathBuf>,
+    /// Issue the certificate of the endpoint for these host names and addresses, into the Secret leat-endpoint-tls.
+    #[arg(long, value_name = "NAME", value_delimiter = ',')]
+    endpoint_names: Vec<String>,
+
+    /// The validity of the authority of that certificate. It is renewed after half of this time.
+    #[arg(long, default_value_t = 3650, value_name = "DAYS",
+        value_parser = clap::value_parser!(u64).range(1..=36_500))]
+    endpoint_authority_days: u64,
+
+    /// The Secret with a certificate of the endpoint that the operator does not issue. Clients get its entry ca.crt.
+    #[arg(long, value_name = "NAME", conflicts_with = "endpoint_names")]
+    endpoint_secret: Option<String>,
 
     /// The image of Apache Flink, with VERSION in place of the version.
     #[arg(long, default_value = "flink:VERSION-java17", value_name = "IMAGE")]
@@ -216,9 +243,19 @@ impl RunArgs {
         }
     }
 
+    pub(crate) fn endpoint_certificate(&self) -> Source {
+        let authority_lasts = Duration::from_hours(24 * self.endpoint_authority_days);
+        match (self.endpoint_secret.clone(), self.endpoint_names.clone()) {
+            (Some(name), _) => Source::Secret(name),
+            (None, names) if names.is_empty() => Source::None,
+            (None, names) => Source::Own { names, authority_lasts },
+        }
+    }
+
     pub(crate) fn settings(&self, format_level: FormatLevel) -> Settings {
         Settings {
             format_level,
+            default_replicas: self.default_replicas,
             image: self.image.clone(),
             image_pull_policy: self.image_pull_policy.clone(),
             pod_defaults: self.pod_defaults.clone(),
@@ -237,10 +274,8 @@ impl RunArgs {
                 .filter(|it| !it.is_zero()),
             region: self.region.clone(),
             endpoint: self.endpoint.clone(),
-            endpoint_ca: self
-                .endpoint_ca_file
-                .as_ref()
-                .and_then(|file| std::fs::read_to_string(file).ok()),
+            // The controller of applications adds the current one.
+            endpoint_ca: None,
             flink_image: self.flink_image.clone(),
             flink_storage: self.flink_bucket.clone().map(|bucket| FlinkStorage {
                 location: S3Location {

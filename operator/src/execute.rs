@@ -292,6 +292,7 @@ fn add_edit(patch: &mut Value, edit: &SpecEdit) {
         SpecEdit::Write { shard_count, shard_boundaries } => {
             json!({"shardCount": shard_count, "shardBoundaries": shard_boundaries})
         }
+        SpecEdit::Replicas(count) => json!({"replicas": count}),
         SpecEdit::Release { shard_boundaries: false } => json!({"shardCount": null}),
         SpecEdit::Release { shard_boundaries: true } => {
             json!({"shardCount": null, "shardBoundaries": null})

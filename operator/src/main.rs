@@ -22,6 +22,7 @@ mod savepoints;
 mod server;
 mod trust;
 mod turns;
+mod upgrade_checks;
 
 use std::io::Write;
 
@@ -38,7 +39,10 @@ fn main() -> anyhow::Result<()> {
             }
             Ok(())
         }
-        Command::ApplyCrds => block_on(definitions::apply(&mut std::io::stdout())),
+        Command::ApplyCrds(checks) => block_on(async {
+            upgrade_checks::check(checks).await?;
+            definitions::apply(&mut std::io::stdout()).await
+        }),
         Command::Check(args) => block_on(check::check(args, &mut std::io::stdout())),
         Command::Detach => block_on(detach::detach(&mut std::io::stdout())),
         Command::Run(args) => {

@@ -5,7 +5,7 @@ mod pods;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use futures_util::future::{BoxFuture, Shared, try_join_all};
 use futures_util::stream::BoxStream;
@@ -28,7 +28,7 @@ use kube::runtime::{WatchStreamExt, reflector::store::Writer};
 use kube::{Client, Resource, ResourceExt};
 use operator_core::labels::{self, PodRole};
 use operator_core::manifests::secret_name;
-use operator_core::{Children, Observed, SHARDS_FIELDS, VolumeClaims, has_replicas, is_owner};
+use operator_core::{Children, Observed, SHARDS_FIELDS, VolumeClaims, has_replicas, is_owner, needs_nodes};
 use resource_rules::names;
 use resources::Stream;
 use serde_json::{Value, json};
@@ -59,6 +59,8 @@ const VOLUME: &str = "PersistentVolume";
 const CLASS: &str = "StorageClass";
 /// The operator works without these kinds, and their changes trigger no reconcile.
 const OPTIONAL: [&str; 4] = [EVENT, NODE, VOLUME, CLASS];
+/// The time for which the first reconciles wait for the list of nodes.
+const NODES_MAX: Duration = Duration::from_secs(30);
 
 /// The kinds of objects that the operator creates, as `operator-core` names them.
 const KINDS: [&str; 9] = [
@@ -167,6 +169,10 @@ pub(crate) fn start(client: &Client) -> (Arc<Caches>, Watches) {
         let _ = all.wait_until_ready().await;
         for (_, _, children) in readers.iter().filter(|(kind, ..)| !OPTIONAL.contains(kind)) {
             let _ = children.wait_until_ready().await;
+        }
+        // Without the nodes, a new stream would get one replica.
+        for (_, _, nodes) in readers.iter().filter(|(kind, ..)| *kind == NODE) {
+            let _ = tokio::time::timeout(NODES_MAX, nodes.wait_until_ready()).await;
         }
     };
     let filled = filled.boxed().shared();
@@ -284,6 +290,7 @@ impl Caches {
                 .collect(),
             nodes: self.nodes(&namespace, &pods_ready),
             zones: self.zones(),
+            cluster_nodes: if needs_nodes(stream) { self.cluster_nodes() } else { Vec::new() },
             pod_addresses: self.pod_addresses(children.get("StatefulSet")),
             bound_claims: self.bound_claims(children.get("StatefulSet")),
             pods_ready,

@@ -1,5 +1,6 @@
 //! The certificates of pods, gateways and the operator, as pure functions of keys and the time.
 
+use std::net::IpAddr;
 use std::time::Duration;
 
 use model::UnixMillis;
@@ -44,6 +45,8 @@ pub(crate) enum Subject<'a> {
     Control(&'a str),
     /// The delivery pods of a StatefulSet. They are clients of the stream pods of their namespace.
     Delivery { stateful_set: &'a str, namespace: &'a str },
+    /// The AWS endpoint, with its host names and addresses.
+    Endpoint(&'a [String]),
 }
 
 impl Subject<'_> {
@@ -56,11 +59,12 @@ impl Subject<'_> {
             }
             Subject::Control(_) => vec![CONTROL_HOST.to_owned()],
             Subject::Delivery { namespace, .. } => vec![delivery_host(namespace)],
+            Subject::Endpoint(names) => names.to_vec(),
         }
     }
 
     fn is_server(&self) -> bool {
-        matches!(self, Subject::Pods { .. } | Subject::Control(_))
+        !matches!(self, Subject::Delivery { .. })
     }
 }
 
@@ -71,13 +75,26 @@ pub(crate) struct Authority {
 }
 
 pub(crate) fn new_authority(now: UnixMillis) -> Result<Issued, PkiError> {
-    let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).map_err(PkiError::Issue)?;
+    sign_authority("leat", None, AUTHORITY_LASTS, now)
+}
+
+/// An authority with this key, or with a new one. Certificates with the same name and key can replace each other.
+pub(crate) fn sign_authority(
+    name: &str,
+    key: Option<&str>,
+    lasts: Duration,
+    now: UnixMillis,
+) -> Result<Issued, PkiError> {
+    let key = match key {
+        Some(key) => KeyPair::from_pem(key).map_err(PkiError::Authority)?,
+        None => KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).map_err(PkiError::Issue)?,
+    };
     let mut params = CertificateParams::default();
     params.distinguished_name = rcgen::DistinguishedName::new();
-    params.distinguished_name.push(DnType::CommonName, "leat");
+    params.distinguished_name.push(DnType::CommonName, name);
     params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
     params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
-    set_validity(&mut params, now, AUTHORITY_LASTS);
+    set_validity(&mut params, now, lasts);
     let certificate = params.self_signed(&key).map_err(PkiError::Issue)?;
     Ok(Issued { certificate: certificate.pem(), key: key.serialize_pem() })
 }
@@ -96,9 +113,11 @@ impl Authority {
         let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).map_err(PkiError::Issue)?;
         let mut params = CertificateParams::new(subject.hosts()).map_err(PkiError::Issue)?;
         // A set's name has at most 46 characters, a common name 64.
-        let (Subject::Pods { stateful_set: name, .. }
-        | Subject::Control(name)
-        | Subject::Delivery { stateful_set: name, .. }) = subject;
+        let name = match subject {
+            Subject::Pods { stateful_set, .. } | Subject::Delivery { stateful_set, .. } => stateful_set,
+            Subject::Control(name) => name,
+            Subject::Endpoint(_) => "leat",
+        };
         params.distinguished_name = rcgen::DistinguishedName::new();
         params.distinguished_name.push(DnType::CommonName, name);
         let server = subject.is_server().then_some(ExtendedKeyUsagePurpose::ServerAuth);
@@ -127,8 +146,6 @@ pub(crate) fn is_current(
         return false;
     };
     let Ok(x509) = pem.parse_x509() else { return false };
-    let ends = u64::try_from(x509.validity().not_after.timestamp()).unwrap_or_default();
-    let renewed_at = UnixMillis(ends.saturating_mul(1000)).saturating_sub(RENEWED_BEFORE);
     let names = x509.subject_alternative_name().ok().flatten();
     let names = names.map(|names| names.value.general_names.clone()).unwrap_or_default();
     let usage = x509.extended_key_usage().ok().flatten().map(|usage| usage.value);
@@ -136,8 +153,20 @@ pub(crate) fn is_current(
     let is_usable =
         usage.is_some_and(|it| it.client_auth && (it.server_auth || !subject.is_server()));
     let hosts = subject.hosts();
-    let has = |host: &String| names.iter().any(|name| *name == GeneralName::DNSName(host));
-    is_usable && now < renewed_at && names.len() == hosts.len() && hosts.iter().all(has)
+    let has = |host: &String| match host.parse() {
+        Ok(IpAddr::V4(ip)) => names.contains(&GeneralName::IPAddress(&ip.octets())),
+        Ok(IpAddr::V6(ip)) => names.contains(&GeneralName::IPAddress(&ip.octets())),
+        Err(_) => names.contains(&GeneralName::DNSName(host)),
+    };
+    is_usable && RENEWED_BEFORE < time_left(certificate, now) && names.len() == hosts.len() && hosts.iter().all(has)
+}
+
+/// The rest of a certificate's validity. Zero if it does not parse.
+pub(crate) fn time_left(certificate: &str, now: UnixMillis) -> Duration {
+    let pem = x509_parser::pem::parse_x509_pem(certificate.as_bytes()).ok();
+    let ends = pem.and_then(|(_, pem)| Some(pem.parse_x509().ok()?.validity().not_after.timestamp()));
+    let ends = ends.and_then(|seconds| u64::try_from(seconds).ok()).unwrap_or_default();
+    UnixMillis(ends.saturating_mul(1000)).since(now)
 }
 
 fn is_of_key(certificate: &str, key: &KeyPair) -> bool {

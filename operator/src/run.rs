@@ -20,6 +20,7 @@ use crate::lease::Lease;
 use crate::metrics::Metrics;
 use crate::server::{Served, serve};
 use crate::trust::Trust;
+use crate::trust::endpoint::EndpointTrust;
 use crate::{format_level, observe};
 
 const CONNECT_MAX: Duration = Duration::from_secs(10);
@@ -79,9 +80,12 @@ async fn reconcile(client: Client, args: &RunArgs, metrics: Metrics) {
         let level = format_level::resolve(&client, &args.namespace, args.format_level).await;
         let level = level.context("cannot determine the format level")?;
         let trust = Trust::start(client.clone(), &args.namespace).await;
-        anyhow::Ok((level, Arc::new(trust.context("cannot create certificates and keys")?)))
+        let trust = trust.context("cannot create certificates and keys")?;
+        let endpoint = EndpointTrust::start(client.clone(), &args.namespace, args.endpoint_certificate());
+        let endpoint = endpoint.await.context("cannot create the certificate of the endpoint")?;
+        anyhow::Ok((level, Arc::new(trust), Arc::new(endpoint)))
     };
-    let (level, trust) = loop {
+    let (level, trust, endpoint) = loop {
         match prepare().await {
             Ok(prepared) => break prepared,
             Err(error) => tracing::warn!("the operator cannot start, will retry: {error:#}"),
@@ -98,11 +102,13 @@ async fn reconcile(client: Client, args: &RunArgs, metrics: Metrics) {
         caches,
         settings: args.settings(level),
         trust,
+        endpoint,
         metrics,
         recorder,
     };
     tokio::select! {
         () = parts.trust.keep() => {}
+        () = parts.endpoint.keep() => {}
         () = stream::run(parts.clone(), watches, args.pace()) => {}
         () = delivery_stream::run(parts.clone()) => {}
         () = analytics_app::run(parts.clone()) => {}

@@ -9,15 +9,14 @@
 //! The operator creates the two on the left when they are missing, and never changes them: they may be a
 //! user's.
 
-use std::collections::BTreeMap;
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
 
-use encryption::{KeyFileError, MasterKeys};
+use encryption::MasterKeys;
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
-use kube::api::{Api, ApiResource, DynamicObject, ListParams, Patch, PatchParams};
+use kube::api::{Api, ApiResource, DynamicObject, ListParams};
 use kube::{Client, ResourceExt};
 use model::{Clock, SystemClock, UnixMillis};
 use operator_core::{
@@ -25,51 +24,27 @@ use operator_core::{
     labels::{self, PodRole},
     manifests::secret_name,
 };
-use resource_rules::names;
 use resources::Stream;
 use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer};
 use serde_json::Value;
-use tokio_rustls::rustls::{self, ClientConfig, RootCertStore};
+use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
 use crate::execute::post_params;
-use crate::pki::{Authority, PkiError, Subject, is_current, new_authority};
+use crate::pki::{Authority, Issued, PkiError, Subject, new_authority};
+use secrets::{KEYS, KEYS_ENTRY, TrustError, authority_secret, certificate, entries, issued_in, keep_certificate, own_secret, text};
+
+pub(crate) mod endpoint;
+mod secrets;
 
 const AUTHORITY: &str = "leat-ca";
-const KEYS: &str = "leat-encryption-keys";
 pub(crate) const GATEWAY: &str = "leat-gateway-tls";
 
-const CERTIFICATE_ENTRY: &str = "tls.crt";
-const KEY_ENTRY: &str = "tls.key";
-const AUTHORITY_ENTRY: &str = "ca.crt";
-const KEYS_ENTRY: &str = "encryption.keys";
 
 /// The interval between two checks of the Secrets.
 const LOOK_PAUSE: Duration = Duration::from_secs(60);
 /// The validity of the operator's own certificate.
 const OWN_LASTS: Duration = Duration::from_secs(24 * 60 * 60);
-
-#[derive(Debug, thiserror::Error)]
-pub(crate) enum TrustError {
-    #[error("read or write Secret {0}")]
-    Api(&'static str, #[source] kube::Error),
-    #[error("Secret {secret} has no entry {entry}, or it is not text")]
-    NoEntry { secret: &'static str, entry: &'static str },
-    #[error("certificates")]
-    Pki(#[from] PkiError),
-    #[error("Secret {KEYS}, entry {KEYS_ENTRY}")]
-    Keys(#[from] KeyFileError),
-    #[error(
-        "Secret {KEYS} is missing, but Stream {0} has encrypted records: restore the Secret from your backup, \
-         also before a rollback. To give up all encrypted records, create it with a new key in the entry {KEYS_ENTRY}"
-    )]
-    KeysLost(String),
-    /// The TLS library refuses the authority's or the operator's certificate.
-    #[error("set up TLS")]
-    Tls(#[source] rustls::Error),
-    #[error("set up TLS")]
-    Pem(#[source] rustls_pki_types::pem::Error),
-}
 
 /// The contents of the two source Secrets.
 pub(crate) struct Material {
@@ -150,7 +125,7 @@ impl Material {
                 Subject::Delivery { stateful_set, namespace }
             }
         };
-        let mut data = self.certificate(subject, live, now)?;
+        let mut data = certificate(&self.authority, subject, live, now)?;
         data.extend(secrets.key_file.map(|it| (KEYS_ENTRY.to_owned(), it)));
         data.extend(secrets.bound.map(|it| (node_config::BOUND_SECRETS_FILE.to_owned(), it)));
         let keys = self.master_keys.of_namespace(namespace);
@@ -184,33 +159,6 @@ impl Material {
         };
         Ok(Some(ObjectChange { kind: "Secret", object, reason }))
     }
-
-    /// The current certificate, or a new one when it has to be renewed.
-    fn certificate(
-        &self,
-        subject: Subject<'_>,
-        live: Option<&Value>,
-        now: UnixMillis,
-    ) -> Result<BTreeMap<String, ByteString>, PkiError> {
-        let live = live.and_then(|live| serde_json::from_value::<Secret>(live.clone()).ok());
-        let live = live.unwrap_or_default();
-        let existing = text(&live, CERTIFICATE_ENTRY).zip(text(&live, KEY_ENTRY));
-        let is_ours = text(&live, AUTHORITY_ENTRY) == Some(&self.authority.certificate);
-        let (certificate, key) = match existing {
-            Some((certificate, key)) if is_ours && is_current(certificate, key, subject, now) => {
-                (certificate.to_owned(), key.to_owned())
-            }
-            _ => {
-                let issued = self.authority.issue(subject, now)?;
-                (issued.certificate, issued.key)
-            }
-        };
-        Ok(entries(&[
-            (CERTIFICATE_ENTRY, &certificate),
-            (KEY_ENTRY, &key),
-            (AUTHORITY_ENTRY, &self.authority.certificate),
-        ]))
-    }
 }
 
 /// The key file in the Secret of a StatefulSet.
@@ -237,7 +185,8 @@ async fn refresh(
     };
     let master_keys = MasterKeys::parse(&encryption_keys)?;
     let material = Material { authority, encryption_keys, master_keys, tls, issued };
-    keep_gateway(&api, &material, now).await?;
+    let gateway = Subject::Control("leat-gateway");
+    keep_certificate(&api, GATEWAY, &material.authority, gateway, now).await?;
     Ok(material)
 }
 
@@ -246,19 +195,13 @@ async fn authority(api: &Api<Secret>, now: UnixMillis) -> Result<Authority, Trus
     let secret = match api.get_opt(AUTHORITY).await.map_err(failed)? {
         Some(secret) => secret,
         None => {
-            let issued = new_authority(now)?;
-            let data = [(CERTIFICATE_ENTRY, &*issued.certificate), (KEY_ENTRY, &*issued.key)];
-            let mut secret = own_secret(AUTHORITY, entries(&data));
-            secret.type_ = Some("kubernetes.io/tls".to_owned());
+            let secret = authority_secret(AUTHORITY, &new_authority(now)?);
             tracing::info!(secret = AUTHORITY, "creating a certificate authority");
             api.create(&post_params(), &secret).await.map_err(failed)?
         }
     };
-    let entry = |entry| {
-        let missing = TrustError::NoEntry { secret: AUTHORITY, entry };
-        text(&secret, entry).map(str::to_owned).ok_or(missing)
-    };
-    Ok(Authority::load(entry(CERTIFICATE_ENTRY)?, &entry(KEY_ENTRY)?)?)
+    let Issued { certificate, key } = issued_in(&secret, AUTHORITY)?;
+    Ok(Authority::load(certificate, &key)?)
 }
 
 /// The master keys. If their Secret was deleted, it is restored from memory, because encrypted
@@ -304,25 +247,6 @@ async fn first_keys(client: &Client) -> Result<String, TrustError> {
     Ok(MasterKeys::new_file())
 }
 
-async fn keep_gateway(
-    api: &Api<Secret>,
-    material: &Material,
-    now: UnixMillis,
-) -> Result<(), TrustError> {
-    let failed = |error| TrustError::Api(GATEWAY, error);
-    let live = api.get_opt(GATEWAY).await.map_err(failed)?;
-    let live = live.and_then(|live| serde_json::to_value(live).ok());
-    let data = material.certificate(Subject::Control("leat-gateway"), live.as_ref(), now)?;
-    let wanted = own_secret(GATEWAY, data);
-    let value = serde_json::to_value(&wanted).unwrap_or_default();
-    if live.is_some_and(|live| first_difference(&value, &live).is_none()) {
-        return Ok(());
-    }
-    let params = PatchParams::apply(names::FIELD_MANAGER).force();
-    api.patch(GATEWAY, &params, &Patch::Apply(&wanted)).await.map_err(failed)?;
-    Ok(())
-}
-
 fn client_tls(authority: &Authority, now: UnixMillis) -> Result<ClientConfig, TrustError> {
     let issued = authority.issue(Subject::Control("leat-operator"), now)?;
     let mut roots = RootCertStore::empty();
@@ -339,33 +263,12 @@ fn client_tls(authority: &Authority, now: UnixMillis) -> Result<ClientConfig, Tr
         .map_err(TrustError::Tls)
 }
 
-fn own_secret(name: &str, data: BTreeMap<String, ByteString>) -> Secret {
-    let label = |name: &str, value: &str| (format!("app.kubernetes.io/{name}"), value.to_owned());
-    Secret {
-        metadata: ObjectMeta {
-            name: Some(name.to_owned()),
-            labels: Some([label("name", "leat"), label("component", "operator")].into()),
-            ..ObjectMeta::default()
-        },
-        data: Some(data),
-        ..Secret::default()
-    }
-}
-
-fn entries(texts: &[(&str, &str)]) -> BTreeMap<String, ByteString> {
-    let entry =
-        |(name, text): &(&str, &str)| ((*name).to_owned(), ByteString((*text).as_bytes().to_vec()));
-    texts.iter().map(entry).collect()
-}
-
-fn text<'a>(secret: &'a Secret, entry: &str) -> Option<&'a str> {
-    std::str::from_utf8(&secret.data.as_ref()?.get(entry)?.0).ok()
-}
-
 #[cfg(test)]
 mod tests {
     use tokio::io::{AsyncReadExt, AsyncWriteExt};
+    use tokio_rustls::rustls;
 
+    use super::secrets::{AUTHORITY_ENTRY, CERTIFICATE_ENTRY, KEY_ENTRY};
     use super::*;
 
     fn material(now: UnixMillis) -> Material {

@@ -66,7 +66,9 @@ topologySpreadConstraints:
 {{- define "leat.tlsSecret" -}}
 {{- if eq .Values.tls.mode "secret" -}}
 {{ required "tls.mode secret requires tls.secretName" .Values.tls.secretName }}
-{{- else if ne .Values.tls.mode "none" -}}
+{{- else if eq .Values.tls.mode "selfSigned" -}}
+leat-endpoint-tls
+{{- else if eq .Values.tls.mode "certManager" -}}
 leat-tls
 {{- end -}}
 {{- end }}
@@ -77,6 +79,13 @@ leat-tls
 
 {{- define "leat.endpoint" -}}
 {{ include "leat.scheme" . }}://leat.{{ .Release.Namespace }}:4567
+{{- end }}
+
+{{/* The endpoint that GetDataEndpoint returns. Clients without TLS could not use one with it. */}}
+{{- define "leat.videoEndpoint" -}}
+{{- $endpoint := include "leat.endpoint" . }}
+{{- if .Values.tls.allowPlainText }}{{ $endpoint = replace "https://" "http://" $endpoint }}{{ end }}
+{{- .Values.gateway.videoEndpoint | default $endpoint }}
 {{- end }}
 
 {{/* The host names of the AWS endpoint, as a YAML list. */}}

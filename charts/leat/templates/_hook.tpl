@@ -1,6 +1,6 @@
 {{/*
 A Job that Helm runs as a hook, with permissions that exist only for the time of the Job. The argument is a dictionary:
-root, name, hook, command (of leat-operator), and rules (of a ClusterRole, in YAML).
+root, name, hook, command and args (of leat-operator), and rules (of a ClusterRole, in YAML).
 */}}
 {{- define "leat.hookJob" -}}
 {{- $values := .root.Values -}}
@@ -68,6 +68,9 @@ spec:
         image: {{ include "leat.image" .root }}
         imagePullPolicy: {{ $values.image.pullPolicy }}
         command: [leat-operator, {{ .command }}]
+        {{- with .args }}
+        args: {{ toJson . }}
+        {{- end }}
         resources:
           {{- toYaml $values.operator.resources | nindent 10 }}
         securityContext:

@@ -11,9 +11,21 @@ because the definitions of an uninstalled version stay.
   - {{ base $file | trimSuffix ".yaml" }}
   {{- end }}
   verbs: [get, create, patch]
+- apiGroups: [apps]
+  resources: [deployments]
+  resourceNames: [leat-gateway]
+  verbs: [get]
+- apiGroups: [rbac.authorization.k8s.io]
+  resources: [clusterroles]
+  resourceNames: [leat-view]
+  verbs: [get]
 {{- end }}
 {{- /* An upgrade with --reuse-values has no such value. */}}
 {{- if ne (toString (.Values.crds).upgrade) "false" }}
 {{- $rules := include "leat.crdRules" . }}
-{{ include "leat.hookJob" (dict "root" . "name" "leat-crds" "hook" "pre-install,pre-upgrade" "command" "apply-crds" "rules" $rules) }}
+{{- $args := list }}
+{{- with include "leat.plainTextQuestion" . }}{{ $args = append $args (print "--stop-if-plain-text=" .) }}{{ end }}
+{{- with include "leat.viewQuestion" . }}{{ $args = append $args (print "--stop-if-view-reads-data=" .) }}{{ end }}
+{{- $job := dict "root" . "name" "leat-crds" "hook" "pre-install,pre-upgrade" "command" "apply-crds" "args" $args "rules" $rules }}
+{{ include "leat.hookJob" $job }}
 {{- end }}

@@ -59,16 +59,13 @@ spec:
         - leat
         - gateway
         - --region={{ .Values.region }}
-        {{- if gt (int .Values.defaultReplicas) 1 }}
-        - --default-replicas={{ .Values.defaultReplicas }}
-        {{- end }}
         {{- if eq (toString .Values.gateway.console) "false" }}
         - --no-console
         {{- end }}
         {{- if eq (toString .Values.gateway.tokenSignIn) "false" }}
         - --no-token-sign-in
         {{- end }}
-        - --video-endpoint={{ .Values.gateway.videoEndpoint | default (include "leat.endpoint" .) }}
+        - --video-endpoint={{ include "leat.videoEndpoint" . }}
         {{- range .Values.gateway.turn.servers }}
         - --turn-server={{ . }}
         {{- end }}
@@ -78,6 +75,9 @@ spec:
         {{- if include "leat.tlsSecret" . }}
         - --tls-cert=/etc/leat/tls/tls.crt
         - --tls-key=/etc/leat/tls/tls.key
+        {{- if .Values.tls.allowPlainText }}
+        - --allow-plain-text
+        {{- end }}
         {{- end }}
         - --node-tls-dir=/etc/leat/node-tls
         - --encryption-key-file=/etc/leat/keys/encryption.keys
@@ -108,6 +108,8 @@ spec:
           containerPort: 4567
         - name: signaling
           containerPort: 7401
+        - name: admin
+          containerPort: 8080
         # The gateway also works while the Kubernetes API is unavailable, so the probes do not check
         # the API.
         livenessProbe:
@@ -152,8 +154,8 @@ spec:
         - name: models
           mountPath: /var/lib/leat/models
       volumes:
-      # The operator creates these two Secrets a few seconds after the installation; the pods wait
-      # for them.
+      # The operator creates the first two Secrets, and the third in mode selfSigned, a few seconds after the
+      # installation. The pods wait for them.
       - name: node-tls
         secret:
           secretName: leat-gateway-tls
@@ -205,6 +207,23 @@ spec:
   - name: aws
     port: 4567
     targetPort: aws
+---
+# For metrics only. They need no access key, and the Service above can be open to the outside.
+apiVersion: v1
+kind: Service
+metadata:
+  name: leat-gateway-metrics
+  namespace: {{ .Release.Namespace }}
+  labels:
+    {{- include "leat.labels" (list . "gateway") | nindent 4 }}
+spec:
+  clusterIP: None
+  selector:
+    {{- include "leat.selector" (list . "gateway") | nindent 4 }}
+  ports:
+  - name: admin
+    port: 8080
+    targetPort: admin
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

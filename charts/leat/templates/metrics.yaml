@@ -33,15 +33,9 @@ spec:
     matchLabels:
       {{- include "leat.selector" (list . "gateway") | nindent 6 }}
   endpoints:
-  - port: aws
+  - port: admin
     path: /metrics
     interval: {{ .Values.metrics.serviceMonitor.interval }}
-    scheme: {{ include "leat.scheme" . }}
-    {{- if include "leat.tlsSecret" . }}
-    # Prometheus connects to the address of each pod, which is not in the certificate.
-    tlsConfig:
-      insecureSkipVerify: true
-    {{- end }}
 ---
 # The pods of the data plane in all namespaces, by the labels of their Services.
 apiVersion: monitoring.coreos.com/v1

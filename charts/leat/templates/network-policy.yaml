@@ -18,6 +18,9 @@ spec:
     from:
       {{- toYaml . | nindent 6 }}
     {{- end }}
+  # For metrics.
+  - ports:
+    - port: admin
   # Gateways pass the clients of signaling channels and the positions of fan-out consumers to each other.
   - ports:
     - port: signaling

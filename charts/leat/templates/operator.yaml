@@ -58,6 +58,9 @@ spec:
         {{- with $defaults }}
         - {{ printf "--pod-defaults=%s" (toJson .) | quote }}
         {{- end }}
+        {{- with .Values.defaultReplicas }}
+        - --default-replicas={{ . }}
+        {{- end }}
         {{- with .Values.formatLevel }}
         - --format-level={{ . }}
         {{- end }}
@@ -74,8 +77,12 @@ spec:
         {{- end }}
         - --region={{ .Values.region }}
         - --endpoint={{ include "leat.endpoint" . }}
-        {{- if ne .Values.tls.mode "none" }}
-        - --endpoint-ca-file=/etc/leat/endpoint/ca.crt
+        {{- if eq .Values.tls.mode "selfSigned" }}
+        {{- $names := concat (include "leat.names" . | fromYamlArray) (list "localhost" "127.0.0.1" "::1") | uniq }}
+        - {{ printf "--endpoint-names=%s" (join "," $names) | quote }}
+        - --endpoint-authority-days={{ .Values.tls.selfSigned.days }}
+        {{- else if ne .Values.tls.mode "none" }}
+        - --endpoint-secret={{ include "leat.tlsSecret" . }}
         {{- end }}
         - --flink-image={{ .Values.flink.image }}
         {{- with .Values.flink.storage }}
@@ -138,21 +145,6 @@ spec:
           {{- toYaml .Values.operator.resources | nindent 10 }}
         securityContext:
           {{- include "leat.containerSecurity" . | nindent 10 }}
-        {{- if ne .Values.tls.mode "none" }}
-        volumeMounts:
-        - name: endpoint
-          mountPath: /etc/leat/endpoint
-          readOnly: true
-      volumes:
-      # Programs on Apache Flink need the authority if their system does not know it.
-      - name: endpoint
-        secret:
-          secretName: {{ include "leat.tlsSecret" . }}
-          items:
-          - key: ca.crt
-            path: ca.crt
-          optional: true
-        {{- end }}
 ---
 # For metrics only.
 apiVersion: v1

@@ -86,6 +86,10 @@ rules:
 - apiGroups: [""]
   resources: [pods/eviction]
   verbs: [create]
+# To give each namespace the certificate authority of the AWS endpoint.
+- apiGroups: [""]
+  resources: [namespaces]
+  verbs: [list, watch]
 # To place replicas in different zones, and to find volumes that no node can reach.
 - apiGroups: [""]
   resources: [nodes, persistentvolumes]

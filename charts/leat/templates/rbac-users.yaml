@@ -1,29 +1,14 @@
-# ClusterRoles for users and access keys. The API server only serves the subresources `status` and
-# `scale`. The others, such as `streams/records`, exist for permission checks of the gateway.
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRole
-metadata:
-  name: leat-view
-  labels:
-    {{- include "leat.labels" (list . "users") | nindent 4 }}
-    {{- if .Values.rbac.aggregate }}
-    rbac.authorization.k8s.io/aggregate-to-view: "true"
-    rbac.authorization.k8s.io/aggregate-to-edit: "true"
-    rbac.authorization.k8s.io/aggregate-to-admin: "true"
-    {{- end }}
-rules:
+{{- define "leat.viewRules" -}}
 - apiGroups: [leat.dev]
   resources:
   - streams
   - streams/status
   - streams/scale
-  - streams/records
   - streams/consumers
   - streams/policy
   - streams/tags
   - deliverystreams
   - deliverystreams/status
-  - deliverystreams/records
   - deliverystreams/tags
   - analyticsapps
   - analyticsapps/tags
@@ -33,17 +18,50 @@ rules:
   - analyticssnapshots/tags
   - videostreams
   - videostreams/status
-  - videostreams/media
   - videostreams/tags
   - signalingchannels
-  - signalingchannels/connections
   - signalingchannels/tags
   - facecollections
   - facecollections/tags
   - leasetables
-  - leasetables/items
   - leasetables/tags
   - leasetables/status
+  verbs: [get, list, watch]
+{{- end -}}
+# ClusterRoles for users and access keys. The API server only serves the subresources `status` and
+# `scale`. The others, such as `streams/records`, exist for permission checks of the gateway.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: leat-view-resources
+  labels:
+    {{- include "leat.labels" (list . "users") | nindent 4 }}
+    {{- if .Values.rbac.aggregate }}
+    rbac.authorization.k8s.io/aggregate-to-view: "true"
+    rbac.authorization.k8s.io/aggregate-to-edit: "true"
+    rbac.authorization.k8s.io/aggregate-to-admin: "true"
+    {{- end }}
+rules:
+{{ include "leat.viewRules" . }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: leat-view
+  labels:
+    {{- include "leat.labels" (list . "users") | nindent 4 }}
+    {{- if .Values.rbac.viewReadsData }}
+    rbac.authorization.k8s.io/aggregate-to-view: "true"
+    {{- end }}
+rules:
+{{ include "leat.viewRules" . }}
+- apiGroups: [leat.dev]
+  resources:
+  - streams/records
+  - deliverystreams/records
+  - videostreams/media
+  - signalingchannels/connections
+  - leasetables/items
   verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

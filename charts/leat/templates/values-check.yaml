@@ -8,3 +8,9 @@
 {{- fail (printf "formatLevel: the installation has level %s, which cannot be lowered" $current) }}
 {{- end }}
 {{- end }}
+{{- if and .Values.rbac.viewReadsData (not .Values.rbac.aggregate) }}
+{{- fail "rbac.viewReadsData requires rbac.aggregate" }}
+{{- end }}
+{{- if and (eq .Values.tls.mode "none") (eq (toString .Values.tls.allowPlainText) "false") }}
+{{- fail "tls.allowPlainText: false requires a tls.mode other than none" }}
+{{- end }}

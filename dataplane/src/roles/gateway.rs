@@ -25,14 +25,14 @@ use crate::args::GatewayArgs;
 use crate::budgets::Budgets;
 use crate::cluster::gateway_peers::GatewayPeers;
 use crate::cluster::route;
-use crate::host;
 use crate::kinds::Caches;
 use crate::roles::stream::read_keys;
 use crate::server::{
-    Channels, Console, Dashboards, Gateways, RequestMemory, Server, ServerOptions,
+    Channels, Console, Dashboards, Gateways, PlainText, RequestMemory, Server, ServerOptions,
 };
 use crate::services::{Companions, Shared, video};
 use crate::tls::{EndpointTls, NodeTls};
+use crate::{admin, host};
 use accounts::{AccountsOptions, Namespaces};
 
 mod access_keys;
@@ -101,7 +101,6 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
         valid_keys,
         account_ids: account_ids::AccountIds::watch(client.clone()).await?,
         tokens: tokens::Tokens::new(client.clone(), !args.no_token_sign_in),
-        replicas: args.default_replicas,
         lacks_flink_bucket: args.no_flink_bucket,
         bindings: args.bindings,
         tiered_storage: args.tiered_storage,
@@ -132,13 +131,16 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
     let listener = peer::listen(args.listen)?;
     let address = listener.local_addr()?;
     let readiness = Readiness::default();
+    let admin = peer::listen((args.listen.ip(), node_config::ADMIN_PORT))?;
+    tokio::spawn(admin::serve(admin, Arc::new(registry), readiness.clone()));
     let server = Server::new(ServerOptions {
         accounts,
         local_clients: None,
         tls,
+        plain_text: if args.allow_plain_text { PlainText::Allowed } else { PlainText::Forwarded },
         memory,
         readiness: readiness.clone(),
-        registry: Arc::new(registry),
+        local_metrics: None,
         channels: connector,
         console: Console {
             is_enabled: !args.no_console,

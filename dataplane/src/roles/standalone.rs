@@ -122,6 +122,8 @@ pub(crate) async fn serve(
     let started = Instant::now();
     let authenticator = Arc::new(authenticator(&args)?);
     let tls = EndpointTls::open(args.tls_cert.clone(), args.tls_key.clone())?;
+    let metrics_listener = args.metrics_listen.map(peer::listen).transpose();
+    let metrics_listener = metrics_listener.context("--metrics-listen")?;
     let bucket_options = args.bucket_options()?;
     let bindings = Arc::new(bucket_options.read_bindings()?);
     connectors::egress::configure(&bindings)?;
@@ -444,14 +446,18 @@ pub(crate) async fn serve(
     consumer_lag::start_monitor(&mut registry, shared.subscribers.clone(), move || {
         vec![Arc::clone(&consumers)]
     });
-    let readiness = Readiness::default();
+    let (readiness, registry) = (Readiness::default(), Arc::new(registry));
+    if let Some(listener) = metrics_listener {
+        tokio::spawn(crate::admin::serve(listener, Arc::clone(&registry), readiness.clone()));
+    }
     let server = Server::new(ServerOptions {
         accounts: Arc::new(OneAccount { services, authenticator, id: args.account() }),
         local_clients: local_clients(&args),
         tls,
+        plain_text: crate::server::PlainText::Refused,
         memory,
         readiness: readiness.clone(),
-        registry: Arc::new(registry),
+        local_metrics: Some(registry),
         channels: connector,
         console: Console {
             is_enabled: !args.no_console,

@@ -82,7 +82,10 @@ pub fn install(
         "egress.proxy=http://127.0.0.1:1",
         "egress.noProxy={.svc,minio.storage,127.0.0.0/8,10.0.0.0/8,172.16.0.0/12}",
     ];
-    arguments.extend(ours.iter().chain(&egress).chain(values).flat_map(|value| ["--set", *value]));
+    // Most tests connect to the address of the Service, which is not in the certificate, and stop the only pod of a stream.
+    let simple = ["tls.allowPlainText=true", "defaultReplicas=1"];
+    let all = ours.iter().chain(&egress).chain(&simple).chain(values);
+    arguments.extend(all.flat_map(|value| ["--set", *value]));
     cluster.helm(&arguments)?;
     Ok(())
 }

@@ -1,6 +1,7 @@
 //! Tests with faults that affect the whole cluster. `e2e/test.sh` runs them one at a time.
 
 pub(crate) mod bindings;
+mod defaults;
 mod deliveries;
 mod fairness;
 mod flink;

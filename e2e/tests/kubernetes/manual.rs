@@ -59,12 +59,8 @@ pub(crate) fn use_programs_of_this_machine(spec: &mut Value, command: &[&str]) {
     let e2e = env!("CARGO_MANIFEST_DIR");
     let push = |list: &mut Value, item| list.as_array_mut().unwrap().push(item);
     spec["securityContext"] = json!({"runAsUser": 0});
-    let container = &mut spec["containers"][0];
-    container["image"] = "leat.dev/pause:1".into();
-    container["command"] = command.into();
-    container["args"].take();
-    container["workingDir"] = e2e.into();
-    push(&mut container["env"], json!({"name": "AWS_EC2_METADATA_DISABLED", "value": "true"}));
+    spec["containers"][0]["command"] = command.into();
+    spec["containers"][0]["args"].take();
     let mut directories = ["/usr", "/lib", "/lib64", "/etc", "/opt", e2e].map(Path::new).to_vec();
     // A tool such as pyenv installs Python elsewhere.
     let settings = std::fs::read_to_string(format!("{e2e}/.venv/pyvenv.cfg")).unwrap();
@@ -72,11 +68,23 @@ pub(crate) fn use_programs_of_this_machine(spec: &mut Value, command: &[&str]) {
     if !directories.iter().any(|directory| python.starts_with(directory)) {
         directories.extend(python.parent());
     }
+    let mut mounts = Vec::new();
     for (number, path) in directories.iter().filter(|path| path.exists()).enumerate() {
         let name = format!("host-{number}");
-        let mount = json!({"name": name, "mountPath": path, "readOnly": true});
-        push(&mut spec["containers"][0]["volumeMounts"], mount);
+        mounts.push(json!({"name": name, "mountPath": path, "readOnly": true}));
         push(&mut spec["volumes"], json!({"name": name, "hostPath": {"path": path}}));
+    }
+    if let Some(init) = spec.pointer_mut("/initContainers/0") {
+        let java = e2e::destinations::java_home().unwrap();
+        let path = format!("{}/bin:/usr/bin", java.display());
+        init["env"] = json!([{"name": "JAVA_HOME", "value": java}, {"name": "PATH", "value": path}]);
+    }
+    for pointer in ["/initContainers/0", "/containers/0"] {
+        let Some(container) = spec.pointer_mut(pointer) else { continue };
+        container["image"] = "leat.dev/pause:1".into();
+        container["workingDir"] = e2e.into();
+        push(&mut container["env"], json!({"name": "AWS_EC2_METADATA_DISABLED", "value": "true"}));
+        mounts.iter().for_each(|mount| push(&mut container["volumeMounts"], mount.clone()));
     }
 }
 

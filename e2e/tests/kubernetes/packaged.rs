@@ -53,7 +53,7 @@ fn short_names(plural: &str) -> String {
 async fn the_release_serves_a_replicated_stream_and_never_downgrades_a_definition() {
     let ((_folder, chart), _endpoint) = (load_release(), Endpoint::keep());
     remove_installation();
-    helm(&["install", "leat", &chart, "--set", "image.pullPolicy=Never", "--wait"]);
+    helm(&["install", "leat", &chart, "--set", "image.pullPolicy=Never,tls.allowPlainText=true", "--wait"]);
     let fixture = replicated_stream().await;
     let load = Load::start(&fixture.client, "clicks", 4);
     fixture.kubectl(&["delete", "pod", "clicks-stream-0"]);
@@ -91,7 +91,7 @@ mod upgrade {
     async fn helm_alone_upgrades_a_replicated_stream_under_load() {
         let ((_folder, chart), _endpoint) = (load_release(), Endpoint::keep());
         let old = load_released_image(RELEASED);
-        let commands = Page::read("docs/upgrades.md").section("Kubernetes");
+        let commands = Page::read("CHANGELOG.md").section("Upgrade a cluster");
         let commands = commands.replace("charts/leat", &chart).replace("NEW", VERSION);
         for program in [leat::helm().unwrap(), helm_4()] {
             install_released(

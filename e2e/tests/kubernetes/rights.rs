@@ -51,6 +51,29 @@ async fn wrong_key_is_refused() {
     }
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn the_role_view_sees_resources_but_no_data() {
+    let fixture = Fixture::with_clicks("view", 1, "{}").await;
+    let [viewer, reader] = ["view", "leat-view"].map(|role| {
+        client(&access_key(&fixture.namespace, role, &format!("ClusterRole/{role}")).unwrap())
+    });
+    let deadline = Instant::now() + Duration::from_secs(90);
+    for client in [&viewer, &reader] {
+        while client.describe_stream_summary().stream_name("clicks").send().await.is_err() {
+            assert!(Instant::now() < deadline, "the key is still unknown");
+            tokio::time::sleep(Duration::from_millis(200)).await;
+        }
+    }
+    let iterator = viewer.get_shard_iterator().stream_name("clicks").shard_id("shardId-000000000000");
+    let denied = iterator.shard_iterator_type(ShardIteratorType::TrimHorizon).send().await;
+    assert!(denied.unwrap_err().into_service_error().is_access_denied_exception());
+    assert_eq!(records(&reader).await, ["probe:0"]);
+    let rules = fixture.kubectl(&["get", "clusterrole/view", "-o", "jsonpath={.rules}"]);
+    for data in ["/records", "/media", "/items", "/connections", "/faces"] {
+        assert!(!rules.contains(data), "{data} is in {rules}");
+    }
+}
+
 /// Both namespaces have a stream of the same name, which the ARN distinguishes.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_resource_policy_grants_access_from_another_namespace() {

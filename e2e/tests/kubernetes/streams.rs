@@ -91,7 +91,7 @@ fn the_charts_own_test_passes() {
     // With default values, the test calls the endpoint only. With an access key, it also writes and
     // reads records.
     for part in [
-        "GET http://leat.leat-system:4567/readyz : 200 OK: ok",
+        "GET https://leat.leat-system:4567/readyz : 200 OK: ok",
         "Kinesis_20131202.ListStreams: 400 Bad Request: ",
         "MissingAuthenticationTokenException",
         "1000 records",

@@ -17,9 +17,20 @@ async fn keys_have_the_permissions_of_their_token_and_end_with_it() {
     succeeds(script.arg(cluster.token_signing_key()).spawn().unwrap());
 }
 
-fn pod(page: &Page, name: &str, command: &[&str]) -> Value {
-    let mut pod: Value = serde_yaml::from_str(page.code("yaml").next().unwrap()).unwrap();
+/// The pod of the manual for Python or for Java.
+fn pod(page: &Page, name: &str, command: &[&str], namespace: &str) -> Value {
+    let parse = |page: &Page| -> Value {
+        serde_yaml::from_str(page.code("yaml").next().unwrap()).unwrap()
+    };
+    let mut pod = parse(page);
     pod["metadata"]["name"] = name.into();
+    if name == "java" {
+        let section = Page::read("docs/production.md")
+            .section("3. Run the application without a static key")
+            .replace("billing", "producer");
+        pod["spec"] = parse(&section.replace("shop", namespace))["spec"]["template"]["spec"].take();
+        pod["spec"]["restartPolicy"] = "Never".into();
+    }
     manual::use_programs_of_this_machine(&mut pod["spec"], command);
     pod
 }
@@ -38,9 +49,10 @@ async fn pods_with_boto3_and_java_write_with_only_a_projected_token() {
         ("boto3", &[&python, "-c", put][..]),
         ("java", &[java.to_str().unwrap(), "-cp", classes, "PutOne"]),
     ] {
-        fixture.namespace.apply(&pod(&page, name, command).to_string()).unwrap();
+        let pod = pod(&page, name, command, fixture.namespace.name());
+        fixture.namespace.apply(&pod.to_string()).unwrap();
         let end = wait("the end of the pod", READY_MAX, || {
-            let end = fixture.kubectl(&["get", "pod", name, "-o", "jsonpath={..state.terminated}"]);
+            let end = fixture.kubectl(&["get", "pod", name, "-o", "jsonpath={.status.containerStatuses[0].state.terminated}"]);
             Ok(Some(end).filter(|end| !end.is_empty()))
         });
         let end = end.unwrap();

@@ -260,6 +260,24 @@ fn it_serves_tls_when_given_a_certificate() {
             .unwrap();
         assert_eq!(String::from_utf8_lossy(&output.stdout), "ok\n", "{http}: {output:?}");
     }
+    let refusal = leat.raw("POST / HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n").unwrap();
+    assert!(refusal.starts_with("HTTP/1.1 403") && refusal.contains("needs TLS"), "{refusal}");
+}
+
+#[test]
+fn metrics_have_their_own_port_for_other_machines() {
+    let directory = tempfile::tempdir().unwrap();
+    let address = format!("127.0.0.1:{}", e2e::free_port().unwrap());
+    let start = Start::on(directory.path()).with(&["--metrics-listen", &address]);
+    let leat = Leat::start(&start).unwrap();
+    let get = |address: &str, source: &str| {
+        let mut curl = std::process::Command::new("curl");
+        curl.args(["--silent", "--noproxy", "*", "--interface", source]);
+        String::from_utf8(curl.arg(format!("http://{address}/metrics")).output().unwrap().stdout).unwrap()
+    };
+    assert!(get(leat.address(), "127.0.0.1").ends_with("# EOF\n"));
+    assert!(get(leat.address(), "127.0.0.6").contains("--metrics-listen"));
+    assert!(get(&address, "127.0.0.6").ends_with("# EOF\n"));
 }
 
 #[test]

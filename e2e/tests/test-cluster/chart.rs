@@ -11,8 +11,8 @@ use e2e::cluster::leat;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-/// The defaults, all optional objects, and the other two sources of a certificate.
-const SETS: [&str; 4] = [
+/// The defaults, all optional objects, the other two sources of a certificate, and none.
+const SETS: [&str; 5] = [
     "{}",
     r#"{
         "image": {"tag": "1.2.3", "pullSecrets": [{"name": "regcred"}]},
@@ -47,6 +47,7 @@ const SETS: [&str; 4] = [
         "tls": {"mode": "secret", "secretName": "my-certificate"},
         "tests": {"accessKey": {"create": true}}
     }"#,
+    r#"{"tls": {"mode": "none"}, "tests": {"accessKey": {"create": true}}}"#,
 ];
 
 fn helm(command: &str, values: &str, more: &[&str]) -> Output {
@@ -175,7 +176,8 @@ fn pods_satisfy_the_pod_security_level_restricted() {
 
 #[test]
 fn the_gateway_uses_tls_if_it_has_a_certificate() {
-    let secrets = [None, Some("leat-tls"), Some("leat-tls"), Some("my-certificate")];
+    let own = Some("leat-endpoint-tls");
+    let secrets = [own, own, Some("leat-tls"), Some("my-certificate"), None];
     for (values, secret) in SETS.iter().zip(secrets) {
         let objects = rendered(values);
         let pods = pods(&objects);
@@ -188,6 +190,7 @@ fn the_gateway_uses_tls_if_it_has_a_certificate() {
         let words = container["command"].as_array().unwrap();
         let certificate = words.iter().any(|word| word == "--tls-cert=/etc/leat/tls/tls.crt");
         assert_eq!(certificate, secret.is_some());
+        assert!(!words.contains(&"--allow-plain-text".into()));
         let scheme = if secret.is_some() { "HTTPS" } else { "HTTP" };
         for probe in ["livenessProbe", "readinessProbe"] {
             assert_eq!(container[probe]["httpGet"]["scheme"], scheme);
@@ -241,6 +244,8 @@ fn invalid_values_are_refused_with_an_explanation() {
             "tls.mode certManager requires tls.certManager.issuer.name",
         ),
         (r#"{"operator": {"pools": {"volumeSize": "big"}}}"#, "volumeSize"),
+        (r#"{"tls": {"mode": "none", "allowPlainText": false}}"#, "requires a tls.mode"),
+        (r#"{"rbac": {"aggregate": false, "viewReadsData": true}}"#, "requires rbac.aggregate"),
         (r#"{"flink": null}"#, "--reset-then-reuse-values"),
     ] {
         let text = refusal(values);

@@ -42,6 +42,8 @@ pub struct Settings {
     pub image_pull_policy: String,
     /// The pull secrets and the scheduling of pods whose resource has none.
     pub pod_defaults: PodSettings,
+    /// The replicas of new streams that name none. `None` for three if three nodes can run them.
+    pub default_replicas: Option<u32>,
     /// The level to which stream pods raise their volumes.
     pub format_level: FormatLevel,
     /// The seccomp profile of pods with logs whose resource names none.

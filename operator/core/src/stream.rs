@@ -17,6 +17,7 @@ mod placement;
 mod plan;
 mod recovery;
 mod removal;
+mod replica_count;
 mod replicas;
 mod requests;
 mod restarts;
@@ -43,10 +44,11 @@ use crate::obstacles::Obstacles;
 use crate::pod_owners::{Children, foreign_object, is_owned_by, owner};
 use crate::status::{invalid, report, report_refusal, state};
 pub use check::{PodCheck, ShardFailure};
-use condition_states::{condition_states, outage};
+use condition_states::{add_note, condition_states, outage};
 use plan::{Plan, continue_reshard};
 pub use removal::Removal;
 use removal::{delete, former_objects};
+pub use replica_count::needs_nodes;
 pub use requests::{
     FormerStreams, PodAnswer, PodLogs, PodReply, ShardAction, ShardRequest, failure_reason,
 };
@@ -78,6 +80,8 @@ pub struct Observed {
     pub nodes: BTreeMap<String, String>,
     /// The zone of each node of the cluster that has one.
     pub zones: BTreeMap<String, String>,
+    /// The nodes of the cluster, if the stream [`needs_nodes`].
+    pub cluster_nodes: Vec<serde_json::Value>,
     /// True when all pods of the set have its newest template.
     pub is_rolled_out: bool,
     /// The uid of each pod that has an older template, and is not being deleted.
@@ -296,6 +300,12 @@ pub fn decide(
         };
     }
 
+    let nodes = &observed.cluster_nodes;
+    if let Some(count) = replica_count::missing(stream, topology.as_ref(), nodes, settings) {
+        let (status, edit) = (before, Some(SpecEdit::Replicas(count)));
+        return Decision { status, edit, next: Some(RETRY_PAUSE), ..Decision::default() };
+    }
+
     let former = former_objects(stream, observed);
     // Existing pods belong to the former StatefulSet with this name.
     let without_pods =
@@ -320,8 +330,11 @@ pub fn decide(
         status.working_replicas = Some(format!("{}/{wanted}", working.min(wanted)));
     }
     let (is_applying, data_keys) = (changes.iter().any(|it| it.kind != BUDGET), &status.data_keys);
-    let states =
+    let mut states =
         condition_states(stream, &plan, &set, observed, is_applying, former.as_deref(), data_keys);
+    if let Some(note) = replica_count::note(stream, settings) {
+        add_note(&mut states, note);
+    }
     finish_status(stream, &mut status, &states, now);
     let measured_shards = plan.measured_shards();
     let is_status_current = status == before;

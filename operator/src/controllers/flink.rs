@@ -10,6 +10,7 @@ use kube::api::{Api, DeleteParams, ListParams, Patch};
 use kube::core::DeserializeGuard;
 use kube::runtime::controller::Action;
 use model::{Clock, SystemClock};
+use operator_core::manifests::Settings;
 use operator_core::{
     FlinkChildren, FlinkObserved, JobObserved, LoadHistory, NamedStream, ProgramKey, Workload,
     autoscales, choose_parallelism, decide_flink, flink_config_maps, flink_job_record, is_ours,
@@ -72,7 +73,7 @@ pub(super) async fn reconcile(
     if app.spec.flink.as_ref().is_some_and(|flink| flink.streams.is_some()) {
         observed.streams = streams(parts, &namespace).await?;
     }
-    let settings = &parts.settings;
+    let settings = &Settings { endpoint_ca: parts.endpoint.authority(), ..parts.settings.clone() };
     let mut decided =
         decide_flink(app, namesake.as_deref(), &key, settings, &children, &observed, now);
     let conditions = (app.conditions(), &mut decided.status.conditions);

@@ -25,6 +25,7 @@ use crate::execute::{self, ExecuteError};
 use crate::metrics::{KindLabels, Metrics, Outcome, ReconcileLabels, ReconciledKind};
 use crate::observe::{Caches, read};
 use crate::trust::Trust;
+use crate::trust::endpoint::EndpointTrust;
 
 const CONCURRENCY: u16 = 8;
 /// Changes within this time cause one reconcile. By then, the local copies have them too.
@@ -68,6 +69,7 @@ pub(crate) struct ControllerParts {
     pub(crate) caches: Arc<Caches>,
     pub(crate) settings: Settings,
     pub(crate) trust: Arc<Trust>,
+    pub(crate) endpoint: Arc<EndpointTrust>,
     pub(crate) metrics: Metrics,
     pub(crate) recorder: Recorder,
 }

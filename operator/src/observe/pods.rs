@@ -111,6 +111,10 @@ impl Caches {
         zones
     }
 
+    pub(super) fn cluster_nodes(&self) -> Vec<Value> {
+        self.in_namespace(NODE, "").iter().map(|node| json!(**node)).collect()
+    }
+
     fn seen_zones(&self) -> MutexGuard<'_, BTreeSet<String>> {
         self.seen_zones.lock().unwrap_or_else(PoisonError::into_inner)
     }

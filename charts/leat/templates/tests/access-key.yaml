@@ -36,7 +36,7 @@ data:
   aws_access_key_id: {{ printf "LEAT%s" (randAlphaNum 16 | upper) | b64enc }}
   aws_secret_access_key: {{ randAlphaNum 40 | b64enc }}
   {{- end }}
-{{- if eq .Values.tls.mode "none" }}
+{{- if has .Values.tls.mode (list "none" "selfSigned") }}
 ---
 # Without the labels of the chart's other pods, which may connect to streams directly.
 apiVersion: v1
@@ -84,10 +84,20 @@ spec:
         secretKeyRef:
           name: leat-test
           key: aws_secret_access_key
+    {{- if include "leat.tlsSecret" . }}
+    - name: AWS_CA_BUNDLE
+      value: /etc/leat/tls/ca.crt
+    {{- end }}
     resources:
       requests: {cpu: 100m, memory: 64Mi}
       limits: {memory: 256Mi}
     securityContext:
       {{- include "leat.containerSecurity" . | nindent 6 }}
+  {{- if include "leat.tlsSecret" . }}
+    volumeMounts:
+    - {name: tls, mountPath: /etc/leat/tls}
+  volumes:
+  - {name: tls, configMap: {name: leat-root-ca.crt}}
+  {{- end }}
 {{- end }}
 {{- end }}

@@ -36,20 +36,10 @@ spec:
       limits: {memory: 64Mi}
     securityContext:
       {{- include "leat.containerSecurity" . | nindent 6 }}
-    {{- if include "leat.tlsSecret" . }}
+  {{- if include "leat.tlsSecret" . }}
     volumeMounts:
-    - name: tls
-      mountPath: /etc/leat/tls
-      readOnly: true
-    {{- end }}
-  {{- with include "leat.tlsSecret" . }}
+    - {name: tls, mountPath: /etc/leat/tls}
   volumes:
-  - name: tls
-    secret:
-      secretName: {{ . }}
-      defaultMode: 288 # 0440
-      # Without the private key.
-      items:
-      - {key: ca.crt, path: ca.crt}
+  - {name: tls, configMap: {name: leat-root-ca.crt}}
   {{- end }}
 {{- end }}

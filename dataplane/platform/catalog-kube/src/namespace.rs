@@ -25,7 +25,6 @@ const REFRESH_MAX: Duration = Duration::from_secs(10);
 pub struct Namespace<K: CatalogResource> {
     cache: Arc<ResourceCache<K>>,
     namespace: Arc<str>,
-    new_replicas: u32,
     installation: Installation,
 }
 
@@ -35,15 +34,8 @@ impl<K: CatalogResource> Namespace<K> {
         Namespace {
             cache: Arc::clone(cache),
             namespace: namespace.into(),
-            new_replicas: 1,
             installation: Installation::default(),
         }
-    }
-
-    /// Sets the number of replicas of the resources that this catalog creates. The AWS API has no such setting.
-    #[must_use]
-    pub fn with_replicas(self, new_replicas: u32) -> Namespace<K> {
-        Namespace { new_replicas, ..self }
     }
 
     #[must_use]
@@ -206,10 +198,7 @@ impl<K: CatalogResource> Entries<K::Entry> for Namespace<K> {
     fn create(&self, mut new: K::Entry) -> Change<'_, Arc<K::Entry>> {
         Box::pin(async move {
             let (name, secrets) = (new.name().clone(), K::take_secrets(&mut new));
-            let mut resource = K::new_in(&self.namespace, &new);
-            if self.new_replicas != 1 {
-                resource.set_replicas(self.new_replicas);
-            }
+            let resource = K::new_in(&self.namespace, &new);
             self.admit(&resource)?;
             let created = match self.api().create(&write_params(), &resource).await {
                 Ok(stored) => {

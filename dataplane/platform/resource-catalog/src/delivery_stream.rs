@@ -190,13 +190,6 @@ impl CatalogResource for resources::DeliveryStream {
         aws_only::write(self, &entry.aws_only);
     }
 
-    fn set_replicas(&mut self, replicas: u32) {
-        let source = self.spec.source.get_or_insert_default();
-        if source.stream.is_none() {
-            source.direct_put.get_or_insert_default().replicas = Some(replicas);
-        }
-    }
-
     fn aws_name(&self) -> String {
         self.delivery_stream_name().to_owned()
     }

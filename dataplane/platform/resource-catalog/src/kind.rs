@@ -78,9 +78,6 @@ pub trait CatalogResource:
         aws_only::set(self, Self::NAME_MEMBER, Some(name));
     }
 
-    /// Sets the number of pods that store each record, if the resource stores any.
-    fn set_replicas(&mut self, _: u32) {}
-
     /// True for an entry that is being deleted or has been deleted.
     fn is_deleting(_: &Self::Entry) -> bool {
         false

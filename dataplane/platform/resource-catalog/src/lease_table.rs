@@ -56,10 +56,6 @@ impl CatalogResource for resources::LeaseTable {
     fn set_aws_name(&mut self, name: String) {
         self.spec.table_name = Some(name);
     }
-
-    fn set_replicas(&mut self, replicas: u32) {
-        self.spec.replicas = Some(replicas);
-    }
 }
 
 impl LocalResource for resources::LeaseTable {

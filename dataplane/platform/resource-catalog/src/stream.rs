@@ -161,10 +161,6 @@ impl CatalogResource for Stream {
         self.spec.stream_name = Some(name);
     }
 
-    fn set_replicas(&mut self, replicas: u32) {
-        self.spec.replicas = Some(replicas);
-    }
-
     fn is_deleting(stream: &CatalogStream) -> bool {
         stream.phase == Phase::Deleting
     }

@@ -119,10 +119,6 @@ impl CatalogResource for resources::VideoStream {
         aws_only::set_tags(self, &entry.tags);
         aws_only::set(self, DEVICE_NAME, entry.device_name.clone());
     }
-
-    fn set_replicas(&mut self, replicas: u32) {
-        self.spec.replicas = Some(replicas);
-    }
 }
 
 impl LocalResource for resources::VideoStream {

@@ -80,6 +80,8 @@ pub mod reasons {
     pub const UP_TO_DATE: &str = "UpToDate";
     /// Degraded is False, with a note: the kernel or the seccomp profile of a pod denies io_uring.
     pub const IO_URING_REFUSED: &str = "IoUringRefused";
+    /// Degraded is False, with a note: the stream has one replica, and nobody has chosen that.
+    pub const SINGLE_REPLICA: &str = "SingleReplica";
     /// Degraded is False, with a note: a higher format level would free disk space.
     pub const FORMAT_LEVEL_LOW: &str = "FormatLevelLow";
     /// Degraded is False, with a note: the loss of one node would stop a replicated shard.

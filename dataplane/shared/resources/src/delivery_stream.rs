@@ -271,7 +271,7 @@ pub struct DirectPut {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub retention_period_hours: Option<u32>,
 
-    /// The number of pods that store each record until it is delivered: 1, 3 or 5. 1 when not set.
+    /// The number of pods that store each record until it is delivered: 1, 3 or 5. The default is that of a Stream.
     #[schemars(range(min = 1, max = 5))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub replicas: Option<u32>,

@@ -81,7 +81,7 @@ pub struct LeaseTableSpec {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub encryption: Option<Encryption>,
 
-    /// The number of pods that store each item: 1, 3 or 5. 1 when not set.
+    /// The number of pods that store each item: 1, 3 or 5. The default is that of a Stream.
     #[schemars(range(min = 1, max = 5))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub replicas: Option<u32>,

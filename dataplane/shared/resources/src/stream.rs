@@ -151,8 +151,9 @@ pub struct StreamSpec {
     #[serde(rename = "maxRecordSizeKiB", skip_serializing_if = "Option::is_none")]
     pub max_record_size_kib: Option<u32>,
 
-    /// The number of pods that store each record: 1, 3 or 5. 1 when not set. A record is
-    /// acknowledged once a majority of them has it. Can be changed while the stream is in use.
+    /// The number of pods that store each record: 1, 3 or 5. A record is acknowledged once a majority of them has it.
+    /// Can be changed while the stream is in use. When not set, a new stream gets 3 if three nodes can run them, and 1
+    /// otherwise. An existing stream keeps its number.
     #[schemars(range(min = 1, max = 5))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub replicas: Option<u32>,

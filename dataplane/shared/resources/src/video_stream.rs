@@ -88,7 +88,7 @@ pub struct VideoStreamSpec {
     #[serde(rename = "retentionSizeMiB", skip_serializing_if = "Option::is_none")]
     pub retention_size_mib: Option<u64>,
 
-    /// The number of pods that store each fragment: 1, 3 or 5. 1 when not set.
+    /// The number of pods that store each fragment: 1, 3 or 5. The default is that of a Stream.
     #[schemars(range(min = 1, max = 5))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub replicas: Option<u32>,

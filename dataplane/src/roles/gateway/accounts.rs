@@ -40,8 +40,6 @@ pub(super) struct AccountsOptions {
     pub(super) tokens: Tokens,
     /// The URL that GetDataEndpoint returns.
     pub(super) video_endpoint: String,
-    /// The number of replicas of the resources that clients create.
-    pub(super) replicas: u32,
     pub(super) lacks_flink_bucket: bool,
     pub(super) bindings: ClusterBindings,
     pub(super) tiered_storage: Option<TieredStorage>,
@@ -86,12 +84,12 @@ impl Namespaces {
     }
 
     fn build(&self, account: &str, namespace: &str) -> Services {
-        let AccountsOptions { caches, shared, client, replicas, .. } = &self.options;
+        let AccountsOptions { caches, shared, client, .. } = &self.options;
         let (all, own) = (Arc::clone(caches), namespace.to_owned());
         let find: FindResource =
             Box::new(move |plural, name| all.resource_name(plural, &own, name));
         let authorizer = Arc::new(AccessReviews::new(client.clone(), find, namespace));
-        let streams = Arc::new(Namespace::new(&caches.streams, namespace).with_replicas(*replicas));
+        let streams = Arc::new(Namespace::new(&caches.streams, namespace));
         let sources = Arc::new(HiddenStreams::of_deliveries(
             &caches.streams,
             &caches.delivery_streams,
@@ -118,7 +116,7 @@ impl Namespaces {
             bindings: Arc::clone(&bindings),
             tiered_storage: self.options.tiered_storage.clone(),
         };
-        let catalogs = caches.catalogs(namespace, *replicas, &installation);
+        let catalogs = caches.catalogs(namespace, &installation);
         let videos = Arc::clone(&catalogs.video_streams);
         let account = Account {
             id: account.to_owned(),

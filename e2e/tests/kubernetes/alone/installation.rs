@@ -110,13 +110,13 @@ async fn values_of_the_chart_reach_streams_of_the_api_and_never_shrink_the_endpo
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_api_creates_resources_with_the_default_number_of_replicas() {
+async fn the_api_and_manifests_get_the_default_number_of_replicas() {
     upgrade(&["defaultReplicas=3"]);
-    // The previous gateways serve until they have stopped.
-    wait("two gateways", READY_MAX, || {
-        let gateways =
-            kubectl(&["get", "pods", "-l", "app.kubernetes.io/component=gateway", "-o", "name"]);
-        Ok((gateways.lines().count() == 2).then_some(()))
+    // The previous operators work until they have stopped.
+    wait("two operators", READY_MAX, || {
+        let operators =
+            kubectl(&["get", "pods", "-l", "app.kubernetes.io/component=operator", "-o", "name"]);
+        Ok((operators.lines().count() == 2).then_some(()))
     })
     .unwrap();
     let fixture = Fixture::new("default");
@@ -142,14 +142,15 @@ async fn the_api_creates_resources_with_the_default_number_of_replicas() {
          RoleARN=arn:aws:iam::000000000000:role/any,BucketARN=arn:aws:s3:::lake",
     ]
     .map(aws);
-    helm(&["rollback", "leat", "--wait"]);
-    created.into_iter().for_each(Result::unwrap);
-    wait("three streams with three replicas", READY_MAX, || {
+    fixture.apply("manifest", "{}");
+    let replicated = wait("four streams with three replicas", READY_MAX, || {
         let replicas =
             fixture.kubectl(&["get", "streams", "-o", "jsonpath={.items[*].spec.replicas}"]);
-        Ok((replicas == "3 3 3").then_some(()))
-    })
-    .unwrap();
+        Ok((replicas == "3 3 3 3").then_some(()))
+    });
+    helm(&["rollback", "leat", "--wait"]);
+    created.into_iter().for_each(Result::unwrap);
+    replicated.unwrap();
 }
 
 /// Removes the resources, the chart and the definitions.
@@ -214,7 +215,7 @@ mod releases {
         let page = Page::read("docs/kubernetes.md")
             .replace("helm uninstall leat", "2>&1 helm uninstall leat");
         let printed = manual::run(&fixture.namespace, "", &[&page.section("Keep the records")
-            .replace("--set image.tag=local", &format!("--set image.tag={tag} --wait"))
+            .replace("--set image.tag=local", &format!("--set image.tag={tag},tls.allowPlainText=true --wait"))
             .replace("helm install", &format!(
                 "kubectl get streams -o wide; kubectl delete namespace {} --timeout=120s; helm install",
                 doomed.namespace.name()
@@ -237,18 +238,38 @@ mod releases {
         installed().cluster.kubectl(&["create", "namespace", NAMESPACE]).unwrap();
     }
 
+    /// Helm stops by itself. Rendered manifests, as Argo CD applies them, stop in their hook.
+    fn check_that_an_upgrade_without_choices_stops(tag: &str) {
+        let (cluster, chart) = (&installed().cluster, leat::chart().display().to_string());
+        let (before, image) = (helm(&["history", "leat"]), format!("--set=image.tag={tag}"));
+        let refused = cluster.helm(&["upgrade", "leat", &chart, "-n", NAMESPACE, &image]);
+        assert_eq!(helm(&["history", "leat"]), before);
+        let hook = helm(&["template", "leat", &chart, &image, "--show-only=templates/crds.yaml"]);
+        cluster.apply(&hook).unwrap();
+        let log = wait("the hook's message", READY_MAX, || {
+            let log = cluster.kubectl(&["logs", "job/leat-crds", "-n", NAMESPACE])?;
+            Ok(Some(log).filter(|log| !log.is_empty()))
+        });
+        kubectl(&["delete", "job,serviceaccount,clusterrole,clusterrolebinding", "leat-crds"]);
+        for message in [format!("{:#}", refused.unwrap_err()), log.unwrap()] {
+            for part in ["nothing was changed", "tls.allowPlainText=true", "rbac.viewReadsData=true"] {
+                assert!(message.contains(part), "{part} is not in {message}");
+            }
+        }
+    }
+
     /// The charts run the current image, so this shows the commands and the values, and not the data of old programs.
     #[tokio::test(flavor = "multi_thread")]
     async fn the_commands_of_the_manual_upgrade_the_released_charts() {
         let (tag, _endpoint) = (image_tag(), Endpoint::keep());
-        let upgrades = Page::read("docs/upgrades.md")
-            .section("Kubernetes")
+        let upgrades = Page::read("CHANGELOG.md").section("Upgrade a cluster")
             .replace("NEW", &format!("{tag} --wait"));
         for (commit, program) in [("9501694", leat::helm().unwrap()), ("2d267fc8", helm_4())] {
             install_released(commit, &program, &format!("image.tag={tag},gateway.replicas=1"));
             let mut fixture = Fixture::new("upgrade");
             fixture.apply("clicks", "{}");
 
+            check_that_an_upgrade_without_choices_stops(&tag);
             manual::run_with(&program, &fixture.namespace, "", &[&upgrades]);
             assert_eq!(
                 kubectl(&["get", "deployment", "leat-gateway", "-o", "jsonpath={.spec.replicas}"]),

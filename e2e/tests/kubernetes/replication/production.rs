@@ -30,7 +30,7 @@ fn page(site: &Site) -> Page {
             "  uploadIntervalSeconds: 5\n  deletionPolicy: Retain ",
         )
         .replace("kubectl create namespace leat-system\n", "")
-        .replace("helm install", "helm upgrade --reset-then-reuse-values");
+        .replace("helm install", "helm upgrade --reset-then-reuse-values --set defaultReplicas=0");
     let [values, data, billing] =
         <[_; 3]>::try_from(Vec::from_iter(page.code("yaml").map(String::from))).unwrap();
     let mut billing: Value = serde_yaml::from_str(&billing).unwrap();

@@ -39,7 +39,8 @@ async fn no_request_fails_from_the_released_programs_to_replicas_and_back() {
     let [load, single_load] = ["clicks", "single"].map(|it| Load::start(&fixture.client, it, 4));
 
     let upgrades = Page::read("docs/upgrades.md");
-    manual::run(&fixture.namespace, "", &[&upgrades.section("Kubernetes").replace("NEW", &new)]);
+    let upgrade = Page::read("CHANGELOG.md").section("Upgrade a cluster");
+    manual::run(&fixture.namespace, "", &[&upgrade.replace("NEW", &new)]);
     wait_for_image(&fixture, &new);
     wait_for_isolation(&fixture, "single");
     wait_for_isolation(&pinned, "clicks");

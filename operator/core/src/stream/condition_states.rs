@@ -42,7 +42,20 @@ pub(super) fn condition_states(
             progressing = state(types::PROGRESSING, true, reasons::DATA_KEY_MISSING, why);
         }
     }
-    vec![accepted(plan), ready, progressing, degraded]
+    let mut states = vec![accepted(plan), ready, progressing, degraded];
+    if let Some(advice) = format_advice(observed) {
+        add_note(&mut states, state(types::DEGRADED, false, reasons::FORMAT_LEVEL_LOW, advice));
+    }
+    states
+}
+
+/// Adds a note to a stream that is not degraded. Other notes can last for good, and must not hide it.
+pub(super) fn add_note(states: &mut [ConditionState], note: ConditionState) {
+    match states.iter_mut().find(|it| it.condition == types::DEGRADED && !it.holds) {
+        Some(state) if state.reason == reasons::HEALTHY => *state = note,
+        Some(state) => state.message = format!("{}; {}", state.message, note.message),
+        None => {}
+    }
 }
 
 /// The reason why the master key in the spec is not in use yet, if it is not.
@@ -205,16 +218,6 @@ fn degraded(
     });
     let note =
         shared_domains(topology, observed).or(volume_size::too_large(stream, observed)).or(note);
-    // Other notes can last for good, and must not hide the advice.
-    let note = match (note, format_advice(observed)) {
-        (Some(note), Some(advice)) => {
-            Some(ConditionState { message: format!("{}; {advice}", note.message), ..note })
-        }
-        (None, Some(advice)) => {
-            Some(state(types::DEGRADED, false, reasons::FORMAT_LEVEL_LOW, advice))
-        }
-        (note, None) => note,
-    };
     too_small.or(low_memory(set.role, &set.settings)).or(note).unwrap_or_else(healthy)
 }
 

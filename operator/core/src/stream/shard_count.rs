@@ -13,7 +13,7 @@ use resources::{Mode, Stream};
 
 use super::plan::Plan;
 
-/// A change of the fields of a stream that decide on its shards.
+/// A change of the fields of a stream that decide on its shards and their replicas.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SpecEdit {
     /// Write the number of shards, and their boundaries if they are not uniform.
@@ -28,6 +28,8 @@ pub enum SpecEdit {
         /// True to remove `spec.shardBoundaries` as well.
         shard_boundaries: bool,
     },
+    /// Write the number of replicas.
+    Replicas(u32),
     /// Remove an annotation that names lost shards.
     RemoveAnnotation(&'static str),
 }

@@ -41,7 +41,7 @@ fn settings() -> Settings {
         lost_volume_delay: Some(Duration::from_secs(600)),
         region: "us-east-1".into(),
         endpoint: "http://leat.leat-system:4567".into(),
-        endpoint_ca: None,
+        default_replicas: Some(1),
         flink_image: "flink:VERSION".into(),
         ..Settings::default()
     }
@@ -209,6 +209,7 @@ impl Cluster {
                 self.stream.metadata.annotations.get_or_insert_default().remove(name);
                 return;
             }
+            SpecEdit::Replicas(count) => return self.edit(|spec| spec.replicas = Some(count)),
             SpecEdit::Write { shard_count, shard_boundaries: None } => {
                 (Some(shard_count), None, serde_json::json!({"f:shardCount": {}}))
             }

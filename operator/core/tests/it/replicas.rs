@@ -105,6 +105,59 @@ fn replicas_go_from_one_to_three_to_five_and_back() {
 }
 
 #[test]
+fn a_new_stream_gets_three_replicas_if_three_nodes_can_run_them() {
+    let node = |disk: &str, ready: &str| {
+        let status = serde_json::json!({"conditions": [{"type": "Ready", "status": ready}]});
+        serde_json::json!({"metadata": {"labels": {"disk": disk}}, "status": status})
+    };
+    let pods = serde_json::from_str(r#"{"nodeSelector": {"disk": "ssd"}}"#).unwrap();
+    let mut cluster = Cluster::new(StreamSpec { pods, ..shards(2) });
+    cluster.reconcile();
+    for (third, default_replicas, edit) in [
+        (node("ssd", "True"), None, Some(3)),
+        (node("hdd", "True"), None, None),
+        (node("ssd", "Unknown"), None, None),
+        (node("ssd", "True"), Some(1), None),
+        (node("hdd", "True"), Some(5), Some(5)),
+    ] {
+        let cluster_nodes = vec![node("ssd", "True"), node("ssd", "True"), third];
+        let observed = Observed { cluster_nodes, ..cluster.observed() };
+        let settings = Settings { default_replicas, ..settings() };
+        let decision = decide(&cluster.stream, &settings, &observed, cluster.now);
+        assert_eq!(decision.edit, edit.map(SpecEdit::Replicas));
+        assert_eq!(decision.status.shards.is_empty(), edit.is_some(), "no shard is placed before");
+    }
+}
+
+#[test]
+fn an_existing_stream_keeps_its_replicas_and_reports_a_single_one_that_nobody_chose() {
+    for (spec, default_replicas, reason) in [
+        (shards(2), None, "SingleReplica"),
+        (shards(2), Some(3), "SingleReplica"),
+        (shards(2), Some(1), "Healthy"),
+        (replicated(2, 1), None, "Healthy"),
+    ] {
+        let (cluster, settings) = (settled(spec), Settings { default_replicas, ..settings() });
+        let decision = decide(&cluster.stream, &settings, &cluster.observed(), cluster.now);
+        let degraded = decision.status.conditions.iter().find(|it| it.type_ == "Degraded").unwrap();
+        assert_eq!((&decision.edit, &*degraded.status, &*degraded.reason), (&None, "False", reason));
+    }
+    let mut cluster = settled(replicated(2, 3));
+    cluster.edit(|spec| spec.replicas = None);
+    cluster.settle();
+    assert_eq!((cluster.stream.spec.replicas, cluster.wanted().as_str()), (Some(3), "012 012"));
+}
+
+#[test]
+fn the_largest_stream_has_room_for_three_replicas() {
+    let mut cluster = Cluster::new(replicated(2_500, 3));
+    cluster.stream.metadata.name = Some("n".repeat(63));
+    // Each reconcile checks the size of the status.
+    (0..5).for_each(|_| drop(cluster.reconcile()));
+    assert_eq!(cluster.topology().placements.len(), 2_500);
+}
+
+#[test]
 fn the_preferred_leaders_spread_over_added_pods() {
     let mut cluster = settled(shards(7));
     cluster.edit(|spec| spec.replicas = Some(3));
