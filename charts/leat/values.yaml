@@ -212,8 +212,8 @@ networkPolicy:
   # plugin that enforces NetworkPolicies. (Streams and Flink always have a NetworkPolicy, which the
   # operator creates. Without such a plugin, every pod can reach Flink's ports, which have no login.)
   enabled: false
-  # The allowed clients of the AWS endpoint, as in `from` of a NetworkPolicy. All clients when
-  # empty.
+  # The allowed clients of the AWS endpoint and of the gateways' metrics, as in `from` of a
+  # NetworkPolicy. All clients when empty.
   gatewayFrom: []
 
 metrics:

@@ -329,14 +329,17 @@ impl Server {
     }
 
     fn refuses(&self, peer: ClientInfo) -> bool {
-        self.options.tls.is_some() && !peer.is_secure && !self.options.plain_text.admits(peer.ip, peer.is_local())
+        self.options.tls.is_some()
+            && !peer.is_secure
+            && !self.options.plain_text.admits(peer.ip, peer.is_local())
     }
 
     fn metrics(&self, connection: &Connection) -> Response<ReplyBody> {
         // Metrics name resources, and need no access key.
         let is_local = connection.peer.is_local();
         let Some(registry) = self.options.local_metrics.as_ref().filter(|_| is_local) else {
-            let text = "Metrics have their own port: 8080 of a gateway, or that of --metrics-listen.\n";
+            let text =
+                "Metrics have their own port: 8080 of a gateway, or that of --metrics-listen.\n";
             return plain(StatusCode::NOT_FOUND, text);
         };
         let Ok(text) = telemetry::metrics_text(registry) else {

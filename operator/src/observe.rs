@@ -28,7 +28,9 @@ use kube::runtime::{WatchStreamExt, reflector::store::Writer};
 use kube::{Client, Resource, ResourceExt};
 use operator_core::labels::{self, PodRole};
 use operator_core::manifests::secret_name;
-use operator_core::{Children, Observed, SHARDS_FIELDS, VolumeClaims, has_replicas, is_owner, needs_nodes};
+use operator_core::{
+    Children, Observed, SHARDS_FIELDS, VolumeClaims, has_replicas, is_owner, needs_nodes,
+};
 use resource_rules::names;
 use resources::Stream;
 use serde_json::{Value, json};

@@ -114,7 +114,9 @@ impl Authority {
         let mut params = CertificateParams::new(subject.hosts()).map_err(PkiError::Issue)?;
         // A set's name has at most 46 characters, a common name 64.
         let name = match subject {
-            Subject::Pods { stateful_set, .. } | Subject::Delivery { stateful_set, .. } => stateful_set,
+            Subject::Pods { stateful_set, .. } | Subject::Delivery { stateful_set, .. } => {
+                stateful_set
+            }
             Subject::Control(name) => name,
             Subject::Endpoint(_) => "leat",
         };
@@ -158,13 +160,17 @@ pub(crate) fn is_current(
         Ok(IpAddr::V6(ip)) => names.contains(&GeneralName::IPAddress(&ip.octets())),
         Err(_) => names.contains(&GeneralName::DNSName(host)),
     };
-    is_usable && RENEWED_BEFORE < time_left(certificate, now) && names.len() == hosts.len() && hosts.iter().all(has)
+    is_usable
+        && RENEWED_BEFORE < time_left(certificate, now)
+        && names.len() == hosts.len()
+        && hosts.iter().all(has)
 }
 
 /// The rest of a certificate's validity. Zero if it does not parse.
 pub(crate) fn time_left(certificate: &str, now: UnixMillis) -> Duration {
     let pem = x509_parser::pem::parse_x509_pem(certificate.as_bytes()).ok();
-    let ends = pem.and_then(|(_, pem)| Some(pem.parse_x509().ok()?.validity().not_after.timestamp()));
+    let ends =
+        pem.and_then(|(_, pem)| Some(pem.parse_x509().ok()?.validity().not_after.timestamp()));
     let ends = ends.and_then(|seconds| u64::try_from(seconds).ok()).unwrap_or_default();
     UnixMillis(ends.saturating_mul(1000)).since(now)
 }

@@ -81,7 +81,8 @@ async fn reconcile(client: Client, args: &RunArgs, metrics: Metrics) {
         let level = level.context("cannot determine the format level")?;
         let trust = Trust::start(client.clone(), &args.namespace).await;
         let trust = trust.context("cannot create certificates and keys")?;
-        let endpoint = EndpointTrust::start(client.clone(), &args.namespace, args.endpoint_certificate());
+        let endpoint =
+            EndpointTrust::start(client.clone(), &args.namespace, args.endpoint_certificate());
         let endpoint = endpoint.await.context("cannot create the certificate of the endpoint")?;
         anyhow::Ok((level, Arc::new(trust), Arc::new(endpoint)))
     };

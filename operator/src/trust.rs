@@ -32,14 +32,16 @@ use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
 use crate::execute::post_params;
 use crate::pki::{Authority, Issued, PkiError, Subject, new_authority};
-use secrets::{KEYS, KEYS_ENTRY, TrustError, authority_secret, certificate, entries, issued_in, keep_certificate, own_secret, text};
+use secrets::{
+    KEYS, KEYS_ENTRY, TrustError, authority_secret, certificate, entries, issued_in,
+    keep_certificate, own_secret, text,
+};
 
 pub(crate) mod endpoint;
 mod secrets;
 
 const AUTHORITY: &str = "leat-ca";
 pub(crate) const GATEWAY: &str = "leat-gateway-tls";
-
 
 /// The interval between two checks of the Secrets.
 const LOOK_PAUSE: Duration = Duration::from_secs(60);

@@ -16,16 +16,21 @@ pub(crate) async fn check(checks: UpgradeChecks) -> anyhow::Result<()> {
         let api: Api<Deployment> = Api::default_namespaced(client.clone());
         let gateways = api.get_opt("leat-gateway").await.context("read the gateways")?;
         let text = gateways.map(|it| serde_json::json!(it.spec).to_string());
-        let is_plain = |text: String| !text.contains("--tls-cert") || text.contains("--allow-plain-text");
+        let is_plain =
+            |text: String| !text.contains("--tls-cert") || text.contains("--allow-plain-text");
         stops.extend(text.is_some_and(is_plain).then_some(message));
     }
     if let Some(message) = checks.stop_if_view_reads_data {
-        let role = Api::<ClusterRole>::all(client).get_opt("leat-view").await.context("read leat-view")?;
+        let role =
+            Api::<ClusterRole>::all(client).get_opt("leat-view").await.context("read leat-view")?;
         let label = "rbac.authorization.k8s.io/aggregate-to-view";
         stops.extend(role.is_some_and(|it| it.labels().contains_key(label)).then_some(message));
     }
     if !stops.is_empty() {
-        bail!("nothing was changed, because this upgrade could cut off clients.\n- {}", stops.join("\n- "));
+        bail!(
+            "nothing was changed, because this upgrade could cut off clients.\n- {}",
+            stops.join("\n- ")
+        );
     }
     Ok(())
 }

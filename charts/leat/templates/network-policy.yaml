@@ -14,13 +14,11 @@ spec:
   ingress:
   - ports:
     - port: aws
+    - port: admin
     {{- with .Values.networkPolicy.gatewayFrom }}
     from:
       {{- toYaml . | nindent 6 }}
     {{- end }}
-  # For metrics.
-  - ports:
-    - port: admin
   # Gateways pass the clients of signaling channels and the positions of fan-out consumers to each other.
   - ports:
     - port: signaling

@@ -77,7 +77,8 @@ pub(crate) fn use_programs_of_this_machine(spec: &mut Value, command: &[&str]) {
     if let Some(init) = spec.pointer_mut("/initContainers/0") {
         let java = e2e::destinations::java_home().unwrap();
         let path = format!("{}/bin:/usr/bin", java.display());
-        init["env"] = json!([{"name": "JAVA_HOME", "value": java}, {"name": "PATH", "value": path}]);
+        init["env"] =
+            json!([{"name": "JAVA_HOME", "value": java}, {"name": "PATH", "value": path}]);
     }
     for pointer in ["/initContainers/0", "/containers/0"] {
         let Some(container) = spec.pointer_mut(pointer) else { continue };

@@ -53,7 +53,14 @@ fn short_names(plural: &str) -> String {
 async fn the_release_serves_a_replicated_stream_and_never_downgrades_a_definition() {
     let ((_folder, chart), _endpoint) = (load_release(), Endpoint::keep());
     remove_installation();
-    helm(&["install", "leat", &chart, "--set", "image.pullPolicy=Never,tls.allowPlainText=true", "--wait"]);
+    helm(&[
+        "install",
+        "leat",
+        &chart,
+        "--set",
+        "image.pullPolicy=Never,tls.allowPlainText=true",
+        "--wait",
+    ]);
     let fixture = replicated_stream().await;
     let load = Load::start(&fixture.client, "clicks", 4);
     fixture.kubectl(&["delete", "pod", "clicks-stream-0"]);

@@ -64,7 +64,8 @@ async fn the_role_view_sees_resources_but_no_data() {
             tokio::time::sleep(Duration::from_millis(200)).await;
         }
     }
-    let iterator = viewer.get_shard_iterator().stream_name("clicks").shard_id("shardId-000000000000");
+    let iterator =
+        viewer.get_shard_iterator().stream_name("clicks").shard_id("shardId-000000000000");
     let denied = iterator.shard_iterator_type(ShardIteratorType::TrimHorizon).send().await;
     assert!(denied.unwrap_err().into_service_error().is_access_denied_exception());
     assert_eq!(records(&reader).await, ["probe:0"]);

@@ -19,9 +19,8 @@ async fn keys_have_the_permissions_of_their_token_and_end_with_it() {
 
 /// The pod of the manual for Python or for Java.
 fn pod(page: &Page, name: &str, command: &[&str], namespace: &str) -> Value {
-    let parse = |page: &Page| -> Value {
-        serde_yaml::from_str(page.code("yaml").next().unwrap()).unwrap()
-    };
+    let parse =
+        |page: &Page| -> Value { serde_yaml::from_str(page.code("yaml").next().unwrap()).unwrap() };
     let mut pod = parse(page);
     pod["metadata"]["name"] = name.into();
     if name == "java" {
@@ -52,7 +51,13 @@ async fn pods_with_boto3_and_java_write_with_only_a_projected_token() {
         let pod = pod(&page, name, command, fixture.namespace.name());
         fixture.namespace.apply(&pod.to_string()).unwrap();
         let end = wait("the end of the pod", READY_MAX, || {
-            let end = fixture.kubectl(&["get", "pod", name, "-o", "jsonpath={.status.containerStatuses[0].state.terminated}"]);
+            let end = fixture.kubectl(&[
+                "get",
+                "pod",
+                name,
+                "-o",
+                "jsonpath={.status.containerStatuses[0].state.terminated}",
+            ]);
             Ok(Some(end).filter(|end| !end.is_empty()))
         });
         let end = end.unwrap();

@@ -260,7 +260,8 @@ fn it_serves_tls_when_given_a_certificate() {
             .unwrap();
         assert_eq!(String::from_utf8_lossy(&output.stdout), "ok\n", "{http}: {output:?}");
     }
-    let refusal = leat.raw("POST / HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n").unwrap();
+    let refusal =
+        leat.raw("POST / HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n").unwrap();
     assert!(refusal.starts_with("HTTP/1.1 403") && refusal.contains("needs TLS"), "{refusal}");
 }
 
@@ -273,7 +274,8 @@ fn metrics_have_their_own_port_for_other_machines() {
     let get = |address: &str, source: &str| {
         let mut curl = std::process::Command::new("curl");
         curl.args(["--silent", "--noproxy", "*", "--interface", source]);
-        String::from_utf8(curl.arg(format!("http://{address}/metrics")).output().unwrap().stdout).unwrap()
+        String::from_utf8(curl.arg(format!("http://{address}/metrics")).output().unwrap().stdout)
+            .unwrap()
     };
     assert!(get(leat.address(), "127.0.0.1").ends_with("# EOF\n"));
     assert!(get(leat.address(), "127.0.0.6").contains("--metrics-listen"));

@@ -39,7 +39,8 @@ pub use status::report_rejection;
 pub use stream::{
     BoundClaim, Decision, Finalizer, FormerStreams, Observed, PodAnswer, PodCheck, PodLogs,
     PodReply, PodRestart, Removal, RestartKind, SHARDS_FIELDS, ShardAction, ShardFailure,
-    ShardRequest, SpecEdit, VolumeClaims, decide, failure_reason, has_replicas, is_owner, needs_nodes, owners,
+    ShardRequest, SpecEdit, VolumeClaims, decide, failure_reason, has_replicas, is_owner,
+    needs_nodes, owners,
 };
 pub use unreconciled::{uninstalled, unreadable};
 pub use workload::{Workload, WorkloadDecision, WorkloadObserved};

@@ -300,8 +300,7 @@ pub fn decide(
         };
     }
 
-    let nodes = &observed.cluster_nodes;
-    if let Some(count) = replica_count::missing(stream, topology.as_ref(), nodes, settings) {
+    if let Some(count) = replica_count::missing(stream, topology.as_ref(), observed, settings) {
         let (status, edit) = (before, Some(SpecEdit::Replicas(count)));
         return Decision { status, edit, next: Some(RETRY_PAUSE), ..Decision::default() };
     }

@@ -78,12 +78,15 @@ impl EndpointTrust {
             return std::future::pending().await;
         }
         let all = watcher(Api::<Namespace>::all(self.client.clone()), watcher::Config::default());
-        let mut changes = pin!(all.default_backoff().applied_objects().ready_chunks(usize::from(u16::MAX)));
+        let mut changes =
+            pin!(all.default_backoff().applied_objects().ready_chunks(usize::from(u16::MAX)));
         loop {
             let pause = match self.refresh().await.and(self.publish().await) {
                 Ok(()) => LOOK_PAUSE,
                 Err(error) => {
-                    tracing::warn!("cannot update the endpoint's certificates, will retry: {error:#}");
+                    tracing::warn!(
+                        "cannot update the endpoint's certificates, will retry: {error:#}"
+                    );
                     RETRY_PAUSE
                 }
             };
@@ -97,14 +100,16 @@ impl EndpointTrust {
         let authority = match &self.source {
             Source::None => None,
             Source::Secret(name) => {
-                let secret = api.get_opt(name).await.with_context(|| format!("read Secret {name}"))?;
+                let secret =
+                    api.get_opt(name).await.with_context(|| format!("read Secret {name}"))?;
                 secret.and_then(|it| Some(text(&it, AUTHORITY_ENTRY)?.to_owned()))
             }
             Source::Own { names, authority_lasts } => {
                 let now = SystemClock.now();
                 let authority = keep_authority(&api, *authority_lasts, now).await;
                 let authority = authority.with_context(|| format!("Secret {AUTHORITY}"))?;
-                keep_certificate(&api, CERTIFICATE, &authority, Subject::Endpoint(names), now).await?;
+                keep_certificate(&api, CERTIFICATE, &authority, Subject::Endpoint(names), now)
+                    .await?;
                 Some(authority.certificate)
             }
         };
@@ -127,7 +132,9 @@ impl EndpointTrust {
         copy.metadata.owner_references = home.and_then(|it| it.owner_ref(&())).map(|it| vec![it]);
         let named = ListParams::default().fields(&format!("metadata.name={COPY}"));
         let copies = Api::<ConfigMap>::all(self.client.clone()).list(&named).await?.items;
-        let is_ours = |it: &ConfigMap| copy.labels().iter().all(|(name, text)| it.labels().get(name) == Some(text));
+        let is_ours = |it: &ConfigMap| {
+            copy.labels().iter().all(|(name, text)| it.labels().get(name) == Some(text))
+        };
         let kept = copies.iter().filter(|it| it.data == copy.data || !is_ours(it));
         let kept = BTreeSet::from_iter(kept.filter_map(ResourceExt::namespace));
         let active = namespaces.iter().filter(|it| it.metadata.deletion_timestamp.is_none());
@@ -205,10 +212,15 @@ mod tests {
         let der = |pem: &str| CertificateDer::from_pem_slice(pem.as_bytes()).unwrap();
         let mut roots = RootCertStore::empty();
         roots.add(der(authority)).unwrap();
-        let verifier = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), tls_provider::get());
+        let verifier =
+            WebPkiServerVerifier::builder_with_provider(Arc::new(roots), tls_provider::get());
         let (name, now) = (ServerName::try_from(name).unwrap(), Duration::from_millis(now.0));
         let now = UnixTime::since_unix_epoch(now);
-        verifier.build().unwrap().verify_server_cert(&der(certificate), &[], &name, &[], now).is_ok()
+        verifier
+            .build()
+            .unwrap()
+            .verify_server_cert(&der(certificate), &[], &name, &[], now)
+            .is_ok()
     }
 
     #[test]
@@ -221,7 +233,8 @@ mod tests {
 
         let names = ["leat.leat-system", "127.0.0.1", "::1"].map(String::from);
         let authority = Authority::load(second.certificate, &second.key).unwrap();
-        let Issued { certificate, key } = authority.issue(Subject::Endpoint(&names), day(51)).unwrap();
+        let Issued { certificate, key } =
+            authority.issue(Subject::Endpoint(&names), day(51)).unwrap();
         for trusted in [&first.certificate, &authority.certificate] {
             assert!(names.iter().all(|name| is_trusted(trusted, &certificate, name, day(52))));
             assert!(!is_trusted(trusted, &certificate, "example.org", day(52)));

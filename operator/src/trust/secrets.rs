@@ -46,29 +46,29 @@ pub(crate) enum TrustError {
 /// The current certificate, or a new one when it has to be renewed.
 pub(super) fn certificate(
     authority: &Authority,
-        subject: Subject<'_>,
-        live: Option<&Value>,
-        now: UnixMillis,
-    ) -> Result<BTreeMap<String, ByteString>, PkiError> {
-        let live = live.and_then(|live| serde_json::from_value::<Secret>(live.clone()).ok());
-        let live = live.unwrap_or_default();
-        let existing = text(&live, CERTIFICATE_ENTRY).zip(text(&live, KEY_ENTRY));
-        let is_ours = text(&live, AUTHORITY_ENTRY) == Some(&authority.certificate);
-        let (certificate, key) = match existing {
-            Some((certificate, key)) if is_ours && is_current(certificate, key, subject, now) => {
-                (certificate.to_owned(), key.to_owned())
-            }
-            _ => {
-                let issued = authority.issue(subject, now)?;
-                (issued.certificate, issued.key)
-            }
-        };
-        Ok(entries(&[
-            (CERTIFICATE_ENTRY, &certificate),
-            (KEY_ENTRY, &key),
-            (AUTHORITY_ENTRY, &authority.certificate),
-        ]))
-    }
+    subject: Subject<'_>,
+    live: Option<&Value>,
+    now: UnixMillis,
+) -> Result<BTreeMap<String, ByteString>, PkiError> {
+    let live = live.and_then(|live| serde_json::from_value::<Secret>(live.clone()).ok());
+    let live = live.unwrap_or_default();
+    let existing = text(&live, CERTIFICATE_ENTRY).zip(text(&live, KEY_ENTRY));
+    let is_ours = text(&live, AUTHORITY_ENTRY) == Some(&authority.certificate);
+    let (certificate, key) = match existing {
+        Some((certificate, key)) if is_ours && is_current(certificate, key, subject, now) => {
+            (certificate.to_owned(), key.to_owned())
+        }
+        _ => {
+            let issued = authority.issue(subject, now)?;
+            (issued.certificate, issued.key)
+        }
+    };
+    Ok(entries(&[
+        (CERTIFICATE_ENTRY, &certificate),
+        (KEY_ENTRY, &key),
+        (AUTHORITY_ENTRY, &authority.certificate),
+    ]))
+}
 
 /// Creates or renews the certificate in the Secret with this name.
 pub(super) async fn keep_certificate(

@@ -34,7 +34,8 @@ async fn only_a_forwarded_port_works_without_tls_and_a_single_replica_is_reporte
     });
     std::fs::write(&trusted, authority.unwrap()).unwrap();
     let service = installed().endpoint.replace("http://", "::");
-    let with_tls = |url: &str| get(&["--cacert", trusted.to_str().unwrap(), "--connect-to", &service, url]);
+    let with_tls =
+        |url: &str| get(&["--cacert", trusted.to_str().unwrap(), "--connect-to", &service, url]);
     for name in ["leat.leat-system", "localhost", "127.0.0.1"] {
         assert_eq!(with_tls(&format!("https://{name}/readyz")), "ok\n 200", "{name}");
     }

@@ -252,7 +252,9 @@ mod releases {
         });
         kubectl(&["delete", "job,serviceaccount,clusterrole,clusterrolebinding", "leat-crds"]);
         for message in [format!("{:#}", refused.unwrap_err()), log.unwrap()] {
-            for part in ["nothing was changed", "tls.allowPlainText=true", "rbac.viewReadsData=true"] {
+            for part in
+                ["nothing was changed", "tls.allowPlainText=true", "rbac.viewReadsData=true"]
+            {
                 assert!(message.contains(part), "{part} is not in {message}");
             }
         }
@@ -262,7 +264,8 @@ mod releases {
     #[tokio::test(flavor = "multi_thread")]
     async fn the_commands_of_the_manual_upgrade_the_released_charts() {
         let (tag, _endpoint) = (image_tag(), Endpoint::keep());
-        let upgrades = Page::read("CHANGELOG.md").section("Upgrade a cluster")
+        let upgrades = Page::read("CHANGELOG.md")
+            .section("Upgrade a cluster")
             .replace("NEW", &format!("{tag} --wait"));
         for (commit, program) in [("9501694", leat::helm().unwrap()), ("2d267fc8", helm_4())] {
             install_released(commit, &program, &format!("image.tag={tag},gateway.replicas=1"));

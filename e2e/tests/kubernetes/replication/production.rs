@@ -46,7 +46,7 @@ fn page(site: &Site) -> Page {
         ("values.yaml", values),
         ("data.yaml", data),
         ("billing.yaml", billing.to_string()),
-        ("leat-encryption-keys.yaml", String::new()),
+        ("leat-keys.yaml", String::new()),
     ] {
         let file = site.directory.path().join(name);
         std::fs::write(&file, text).unwrap();

@@ -8,6 +8,8 @@ use resources::Stream;
 use resources::conditions::{ConditionState, reasons, types};
 use serde_json::{Value, json};
 
+use super::Observed;
+use super::volume_restore::is_searching;
 use crate::manifests::{Settings, scheduling};
 use crate::nodes::can_take_pod;
 use crate::status::state;
@@ -22,7 +24,7 @@ pub fn needs_nodes(stream: &Stream) -> bool {
 pub(super) fn missing(
     stream: &Stream,
     topology: Option<&Topology>,
-    nodes: &[Value],
+    observed: &Observed,
     settings: &Settings,
 ) -> Option<u32> {
     if stream.spec.replicas.is_some() {
@@ -34,7 +36,10 @@ pub(super) fn missing(
             // A majority needs an odd number.
             u32::try_from(most).ok()? | 1
         }
-        None => settings.default_replicas.unwrap_or_else(|| for_nodes(stream, nodes, settings)),
+        // The copy of a stream with one replica needs no more room than the original.
+        None if is_searching(stream) && (1..3).contains(&observed.claims.pods) => 1,
+        None => (settings.default_replicas)
+            .unwrap_or_else(|| for_nodes(stream, &observed.cluster_nodes, settings)),
     };
     (count != 1).then_some(count)
 }

@@ -127,6 +127,12 @@ fn a_new_stream_gets_three_replicas_if_three_nodes_can_run_them() {
         assert_eq!(decision.edit, edit.map(SpecEdit::Replicas));
         assert_eq!(decision.status.shards.is_empty(), edit.is_some(), "no shard is placed before");
     }
+    cluster.annotate(names::RESTORE_VOLUMES, "true");
+    for (volumes, edit) in [(1, None), (3, Some(SpecEdit::Replicas(3)))] {
+        cluster.claims.pods = volumes;
+        let settings = Settings { default_replicas: Some(3), ..settings() };
+        assert_eq!(decide(&cluster.stream, &settings, &cluster.observed(), cluster.now).edit, edit);
+    }
 }
 
 #[test]
@@ -140,7 +146,10 @@ fn an_existing_stream_keeps_its_replicas_and_reports_a_single_one_that_nobody_ch
         let (cluster, settings) = (settled(spec), Settings { default_replicas, ..settings() });
         let decision = decide(&cluster.stream, &settings, &cluster.observed(), cluster.now);
         let degraded = decision.status.conditions.iter().find(|it| it.type_ == "Degraded").unwrap();
-        assert_eq!((&decision.edit, &*degraded.status, &*degraded.reason), (&None, "False", reason));
+        assert_eq!(
+            (&decision.edit, &*degraded.status, &*degraded.reason),
+            (&None, "False", reason)
+        );
     }
     let mut cluster = settled(replicated(2, 3));
     cluster.edit(|spec| spec.replicas = None);

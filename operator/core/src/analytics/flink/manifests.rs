@@ -283,6 +283,9 @@ fn environment(cluster: &Cluster<'_>, component: &str) -> Vec<EnvVar> {
         variable("AWS_ENDPOINT_URL_KINESIS", endpoint),
         variable("AWS_ENDPOINT_URL_FIREHOSE", endpoint),
     ];
+    // Pods load the authority at their start, so another one has to restart them.
+    let authority = cluster.settings.endpoint_ca.as_deref().map(resource_rules::names::hash);
+    all.extend(authority.map(|hash| variable("LEAT_AUTHORITY_HASH", &hash)));
     let s3_key = s3_environment(cluster);
     // Without a key, the role of the instance can be the one for buckets.
     all.extend((!s3_key.is_empty()).then(|| variable("AWS_EC2_METADATA_DISABLED", "true")));

@@ -66,6 +66,11 @@ for certificate in $files/ca.crt $work/names/ca.crt; do
     fi
     "${java}keytool" -importcert -noprompt -alias "$certificate" -file "$certificate" -keystore $trust -storepass changeit
 done
+# For boto3 in Python's programs. The bundle replaces the system's.
+if [ -s $files/ca.crt ] && [ -z "${AWS_CA_BUNDLE:-}" ]; then
+    export AWS_CA_BUNDLE=$work/conf/bundle.crt
+    cat /etc/ssl/certs/ca-certificates.crt $files/ca.crt >$AWS_CA_BUNDLE || true
+fi
 for package in lang lang.invoke lang.reflect math net io nio text time util util.concurrent util.concurrent.atomic \
     util.concurrent.locks; do
     options+=("--add-opens=java.base/java.$package=ALL-UNNAMED")
