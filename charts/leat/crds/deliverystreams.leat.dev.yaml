@@ -3895,7 +3895,7 @@ spec:
                     nullable: true
                     properties:
                       replicas:
-                        description: 'The number of pods that store each record until it is delivered: 1, 3 or 5. 1 when not set.'
+                        description: 'The number of pods that store each record until it is delivered: 1, 3 or 5. The default is that of a Stream.'
                         format: uint32
                         maximum: 5.0
                         minimum: 1.0

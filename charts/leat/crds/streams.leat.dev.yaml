@@ -265,8 +265,9 @@ spec:
                 type: string
               replicas:
                 description: |-
-                  The number of pods that store each record: 1, 3 or 5. 1 when not set. A record is
-                  acknowledged once a majority of them has it. Can be changed while the stream is in use.
+                  The number of pods that store each record: 1, 3 or 5. A record is acknowledged once a majority of them has it.
+                  Can be changed while the stream is in use. When not set, a new stream gets 3 if three nodes can run them, and 1
+                  otherwise. An existing stream keeps its number.
                 format: uint32
                 maximum: 5.0
                 minimum: 1.0

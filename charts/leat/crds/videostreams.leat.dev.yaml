@@ -1979,7 +1979,7 @@ spec:
                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                 type: string
               replicas:
-                description: 'The number of pods that store each fragment: 1, 3 or 5. 1 when not set.'
+                description: 'The number of pods that store each fragment: 1, 3 or 5. The default is that of a Stream.'
                 format: uint32
                 maximum: 5.0
                 minimum: 1.0
