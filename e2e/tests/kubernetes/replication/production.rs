@@ -22,7 +22,7 @@ fn page(site: &Site) -> Page {
         .replace("shop", site.fixture.namespace.name())
         .replace("image: {repository: leat.dev/leat, tag: local}\n", "")
         .replace("leat-records", "lake")
-        .replace("http://minio.storage:9000", &site.s3.endpoint())
+        .replace("https://minio.storage:9000", &site.s3.endpoint())
         .replace("$KEY_ID", ACCESS_KEY)
         .replace("$SECRET_KEY", SECRET_KEY)
         .replace(
