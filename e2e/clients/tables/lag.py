@@ -13,6 +13,7 @@ import boto3
 from e2e.clients.streams.consumers import kinesis, wait
 
 ENDPOINT = os.environ["AWS_ENDPOINT_URL_KINESIS"]
+METRICS = os.environ.get("LEAT_METRICS_URL", f"{ENDPOINT}/metrics")
 SHARD = "shardId-000000000000"
 WAITER = {"Delay": 1, "MaxAttempts": 180}
 dynamodb = boto3.client("dynamodb")
@@ -180,7 +181,7 @@ def running() -> None:
 
 def metrics() -> None:
     def scrape() -> str:
-        text = urllib.request.urlopen(f"{ENDPOINT}/metrics").read().decode()
+        text = urllib.request.urlopen(METRICS).read().decode()
         return re.sub(r'account="\d+",type="kcl",consumer="billing",stream="orders"', "BILLING", text)
 
     put_lease("billing", put("orders", 3)[0], leaseOwner='w"} 1\n\x1b')

@@ -1,6 +1,7 @@
 //! Lease tables as resources.
 
 use crate::Fixture;
+use crate::alone::installation::kubectl;
 use crate::deliveries::{python, succeeds};
 
 pub(crate) const POOL: &str = "lease-tables-pool";
@@ -56,6 +57,9 @@ async fn a_table_of_the_api_is_a_resource_that_shares_pods() {
 async fn all_gateways_know_the_lag_of_consumers() {
     let fixture = Fixture::with_clicks("lag", 1, "{shardCount: 1, pool: lease-tables}").await;
     let mut command = python(&fixture, "tables/lag.py");
+    let gateways = "--selector=app.kubernetes.io/component=gateway";
+    let gateway = kubectl(&["get", "pods", gateways, "-o", "jsonpath={.items[0].status.podIP}"]);
+    command.env("LEAT_METRICS_URL", format!("http://{gateway}:8080/metrics"));
     command.env("LEAT_PROGRAM", e2e::program()).args(["fan_out", "running", "metrics"]);
     succeeds(command.spawn().unwrap());
 }
