@@ -54,6 +54,10 @@ bindings: []
 #   - url: http://functions.shop.svc/{name}
 #   serviceAccountAnnotations: {eks.amazonaws.com/role-arn: "arn:aws:iam::123456789012:role/shop"}
 
+# The hours for which the volumes and objects of a resource stay after its deletion in Kubernetes, so that you can restore it
+# (docs/deletion.md). 0 erases them at once.
+keepDeletedHours: 24
+
 # The default for all streams, with the fields of a Stream's spec.tieredStorage (docs/tiered-storage.md). Each namespace has
 # a folder below the prefix. The credentials come from `bindings`, or from Secrets in the namespace of the stream.
 tieredStorage:

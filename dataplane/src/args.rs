@@ -155,6 +155,10 @@ pub(crate) enum Command {
     #[command(hide = true)]
     #[cfg(feature = "kubernetes")]
     FlinkFiles(FlinkFilesArgs),
+    /// Delete the objects of a deleted stream. Only the operator runs this command.
+    #[command(hide = true)]
+    #[cfg(feature = "kubernetes")]
+    EraseObjects(Box<crate::commands::erase_objects::EraseObjectsArgs>),
     /// Forward requests for AWS's host names to Leat within a pod. Only the operator runs this command.
     #[command(hide = true)]
     #[cfg(feature = "kubernetes")]

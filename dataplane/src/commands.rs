@@ -6,6 +6,8 @@ pub(crate) mod completions;
 mod consumers;
 pub(crate) mod delete;
 pub(crate) mod demo;
+#[cfg(feature = "kubernetes")]
+pub(crate) mod erase_objects;
 pub(crate) mod export;
 #[cfg(feature = "kubernetes")]
 pub(crate) mod flink;

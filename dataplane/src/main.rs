@@ -116,6 +116,8 @@ fn main() -> anyhow::Result<()> {
             #[cfg(feature = "kubernetes")]
             Command::FlinkFiles(args) => commands::flink::fetch_files(args).await,
             #[cfg(feature = "kubernetes")]
+            Command::EraseObjects(args) => commands::erase_objects::run(*args).await,
+            #[cfg(feature = "kubernetes")]
             Command::AwsNames(args) => commands::flink::answer_for_aws(args).await,
             Command::Bench { .. } | Command::Decode | Command::Infer | Command::SqlProcess => {
                 unreachable!("they have run above")

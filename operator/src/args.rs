@@ -47,6 +47,11 @@ pub(crate) enum Command {
     Run(Box<RunArgs>),
     /// Test that an AWS endpoint of Leat is in service and refuses requests without an access key.
     Check(CheckArgs),
+    /// List, restore or erase the deleted resources whose data is kept.
+    ///
+    ///   kubectl exec -n leat-system deploy/leat-operator -- leat-operator deleted restore shop stream/clicks
+    #[command(verbatim_doc_comment)]
+    Deleted(DeletedArgs),
     /// Prepare the resources that outlive the operator: remove its finalizers, and set Ready to False.
     ///
     /// `helm uninstall` runs this command. It deletes nothing, and a new operator reverts the changes.
@@ -62,6 +67,35 @@ pub(crate) struct UpgradeChecks {
     /// The same if Kubernetes' role `view` can read records.
     #[arg(long, value_name = "MESSAGE")]
     pub(crate) stop_if_view_reads_data: Option<String>,
+}
+
+#[derive(clap::Args)]
+pub(crate) struct DeletedArgs {
+    pub(crate) action: DeletedAction,
+    /// The namespace of the resources.
+    #[arg(value_name = "NAMESPACE")]
+    pub(crate) from: Option<String>,
+    /// Those of all namespaces, which is the default of `list`.
+    #[arg(short = 'A', long, conflicts_with = "from")]
+    pub(crate) all_namespaces: bool,
+    /// The resources, each as KIND/NAME or by its id. Default: all of the namespace.
+    #[arg(value_name = "RESOURCE")]
+    pub(crate) resources: Vec<String>,
+    /// How long to wait for the result. The operator continues afterwards.
+    #[arg(long, value_name = "SECONDS", default_value_t = 600)]
+    pub(crate) timeout: u64,
+    /// The namespace of the operator.
+    #[arg(long, env = "POD_NAMESPACE", value_name = "NAME", default_value = "leat-system")]
+    pub(crate) operator_namespace: String,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
+pub(crate) enum DeletedAction {
+    List,
+    /// Create the resources again, with their data.
+    Restore,
+    /// Delete their volumes and objects now.
+    Erase,
 }
 
 #[derive(clap::Args)]
@@ -137,6 +171,10 @@ pub(crate) struct RunArgs {
     /// Seconds after which a pod with replicas gets an empty volume if no node can reach its current volume. 0 for never.
     #[arg(long, default_value_t = 600, value_name = "SECONDS")]
     lost_volume_delay: u64,
+
+    /// Hours for which the volumes and objects of a resource stay after its deletion in Kubernetes. 0 erases them at once.
+    #[arg(long, default_value_t = 24, value_name = "HOURS", value_parser = clap::value_parser!(u64).range(..=8760))]
+    keep_deleted: u64,
 
     /// The region in the ARNs of delivery streams.
     #[arg(long, default_value = "us-east-1")]
@@ -272,6 +310,7 @@ impl RunArgs {
             pool_volume_size: self.pool_volume_size.clone(),
             lost_volume_delay: Some(Duration::from_secs(self.lost_volume_delay))
                 .filter(|it| !it.is_zero()),
+            keep_deleted: Duration::from_hours(self.keep_deleted),
             region: self.region.clone(),
             endpoint: self.endpoint.clone(),
             // The controller of applications adds the current one.

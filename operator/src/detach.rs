@@ -6,15 +6,20 @@ use std::io::Write;
 
 use anyhow::Context;
 use futures_util::{StreamExt, TryStreamExt, stream};
+use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use kube::api::{Api, ApiResource, DynamicObject, ListParams, Patch};
 use kube::{Client, ResourceExt};
 use model::{Clock, SystemClock};
 use operator_core::uninstalled;
 use resource_rules::names::FINALIZER;
-use resources::{AnalyticsApp, AnalyticsSnapshot, DeliveryStream, LeaseTable, Stream, VideoStream};
+use resources::{
+    AnalyticsApp, AnalyticsSnapshot, DeliveryStream, FaceCollection, LeaseTable, Stream,
+    VideoStream,
+};
 use serde_json::json;
 
 use crate::execute::params;
+use crate::observe::OURS;
 
 const CONCURRENCY: usize = 16;
 /// Pods still write to the status of their resources.
@@ -41,9 +46,14 @@ pub(crate) async fn detach(out: &mut impl Write) -> anyhow::Result<()> {
         ApiResource::erase::<AnalyticsSnapshot>(&()),
         ApiResource::erase::<VideoStream>(&()),
         ApiResource::erase::<LeaseTable>(&()),
+        ApiResource::erase::<FaceCollection>(&()),
+        ApiResource::erase::<PersistentVolumeClaim>(&()),
     ] {
+        let (is_claim, mut selection) = (kind.group.is_empty(), ListParams::default());
+        selection.label_selector = is_claim.then(|| OURS.to_owned());
+        let has_conditions = !is_claim && kind.kind != "FaceCollection";
         let api: Api<DynamicObject> = Api::all_with(client.clone(), &kind);
-        let all = match api.list_metadata(&ListParams::default()).await {
+        let all = match api.list_metadata(&selection).await {
             // The definition was deleted first.
             Err(kube::Error::Api(status)) if status.is_not_found() => continue,
             all => all.with_context(|| format!("list {}", kind.plural))?,
@@ -52,15 +62,16 @@ pub(crate) async fn detach(out: &mut impl Write) -> anyhow::Result<()> {
             let (namespace, name) = (resource.namespace().unwrap_or_default(), resource.name_any());
             let described = format!("{} {namespace}/{name}", kind.kind);
             let api = Api::namespaced_with(client.clone(), &namespace, &kind);
-            let mut detached = detach_one(&api, &name).await;
+            let mut detached = detach_one(&api, &name, has_conditions).await;
             for _ in 1..ATTEMPTS_MAX {
                 if matches!(&detached, Err(kube::Error::Api(it)) if it.is_conflict() || it.is_not_found()) {
-                    detached = detach_one(&api, &name).await;
+                    detached = detach_one(&api, &name, has_conditions).await;
                 }
             }
             detached.with_context(|| format!("change {described}")).map(|()| described)
         });
-        names.extend(detached.buffered(CONCURRENCY).try_collect::<Vec<_>>().await?);
+        let detached: Vec<_> = detached.buffered(CONCURRENCY).try_collect().await?;
+        names.extend(detached.into_iter().filter(|_| !is_claim));
     }
     if !names.is_empty() {
         writeln!(out, "Leat is uninstalled, but {} of its resources still exist:", names.len())?;
@@ -70,9 +81,14 @@ pub(crate) async fn detach(out: &mut impl Write) -> anyhow::Result<()> {
     Ok(())
 }
 
-async fn detach_one(api: &Api<DynamicObject>, name: &str) -> kube::Result<()> {
+async fn detach_one(
+    api: &Api<DynamicObject>,
+    name: &str,
+    has_conditions: bool,
+) -> kube::Result<()> {
     let Some(mut resource) = api.get_opt(name).await? else { return Ok(()) };
-    if let Some(patch) = uninstalled(&json!(resource), SystemClock.now()) {
+    if let Some(patch) = uninstalled(&json!(resource), SystemClock.now()).filter(|_| has_conditions)
+    {
         resource = api.patch_status(name, &params(), &Patch::Merge(patch)).await?;
     }
     let others: Vec<&String> = resource.finalizers().iter().filter(|it| *it != FINALIZER).collect();

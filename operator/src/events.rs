@@ -31,6 +31,15 @@ impl Note {
         Note { is_warning: true, reason: reasons::INVALID, text }
     }
 
+    pub(crate) fn warning(reason: &'static str, text: String) -> Note {
+        Note { is_warning: true, reason, text }
+    }
+
+    /// A deleted resource can be restored.
+    pub(crate) fn kept(text: String) -> Note {
+        Note { is_warning: false, reason: "DataKept", text }
+    }
+
     /// A restored stream has not found its records.
     pub(crate) fn without_records(text: String) -> Note {
         Note { is_warning: true, reason: "NoRecordsFound", text }

@@ -43,6 +43,8 @@ pub(crate) enum ExecuteError {
     Remove(#[source] kube::Error),
     #[error("list streams")]
     List(#[source] kube::Error),
+    #[error("keep, restore or erase a deleted resource")]
+    Trash(#[source] kube::Error),
     #[error("read the Secrets of the bindings")]
     BoundSecrets(#[source] kube::Error),
     #[error("issue the certificate of the pods")]
@@ -59,6 +61,7 @@ impl ExecuteError {
             | ExecuteError::Spec(error)
             | ExecuteError::Status(error)
             | ExecuteError::Remove(error)
+            | ExecuteError::Trash(error)
             | ExecuteError::List(error) => match error {
                 kube::Error::Api(status) => Some(status),
                 _ => None,
@@ -76,7 +79,7 @@ impl ExecuteError {
 
     /// The resource was changed since it was read: reconcile again.
     pub(crate) fn is_conflict(&self) -> bool {
-        let is_own = self.is_of_stream();
+        let is_own = self.is_of_stream() || matches!(self, ExecuteError::Trash(_));
         is_own && self.status().is_some_and(Status::is_conflict)
     }
 
@@ -167,11 +170,17 @@ pub(crate) async fn set_identity<K: Resource + Clone + Debug + DeserializeOwned>
     resource: &K,
     identity: &str,
 ) -> Result<K, ExecuteError> {
-    let annotations = json!({names::IDENTITY: identity});
-    let patch = json!({"metadata": {"resourceVersion": resource.resource_version(), "annotations": annotations}});
-    api.patch(&resource.name_any(), &params(), &Patch::Merge(patch))
-        .await
-        .map_err(ExecuteError::Spec)
+    annotate(api, resource, json!({names::IDENTITY: identity})).await.map_err(ExecuteError::Spec)
+}
+
+/// Changes annotations, unless the object was changed since it was read. `null` removes one.
+pub(crate) async fn annotate<K: Resource + Clone + Debug + DeserializeOwned>(
+    api: &Api<K>,
+    object: &K,
+    annotations: Value,
+) -> kube::Result<K> {
+    let patch = json!({"metadata": {"resourceVersion": object.resource_version(), "annotations": annotations}});
+    api.patch(&object.name_any(), &params(), &Patch::Merge(patch)).await
 }
 
 /// Deletes an object. Succeeds when there is none.

@@ -4,6 +4,7 @@ mod args;
 mod check;
 mod controllers;
 mod definitions;
+mod deleted_command;
 mod detach;
 mod events;
 mod execute;
@@ -20,6 +21,7 @@ mod replica_metrics;
 mod run;
 mod savepoints;
 mod server;
+mod trash;
 mod trust;
 mod turns;
 mod upgrade_checks;
@@ -44,6 +46,7 @@ fn main() -> anyhow::Result<()> {
             definitions::apply(&mut std::io::stdout()).await
         }),
         Command::Check(args) => block_on(check::check(args, &mut std::io::stdout())),
+        Command::Deleted(args) => block_on(deleted_command::run(args, &mut std::io::stdout())),
         Command::Detach => block_on(detach::detach(&mut std::io::stdout())),
         Command::Run(args) => {
             let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;

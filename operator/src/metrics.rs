@@ -28,6 +28,10 @@ pub(crate) enum ReconciledKind {
     AnalyticsSnapshot,
     VideoStream,
     LeaseTable,
+    FaceCollection,
+    PersistentVolumeClaim,
+    /// A deleted resource whose data is kept.
+    Deleted,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, EncodeLabelValue)]

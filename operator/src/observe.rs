@@ -47,9 +47,13 @@ pub(crate) type Triggers = mpsc::Sender<ObjectRef<Guarded>>;
 
 /// The label selector of the operator's objects.
 pub(crate) const MANAGED: &str = "app.kubernetes.io/managed-by=leat-operator";
-const INSTANCE: &str = "app.kubernetes.io/instance";
+pub(crate) const INSTANCE: &str = "app.kubernetes.io/instance";
 /// The operator does not label volume claims, because their labels can never change.
-const OURS: &str = "app.kubernetes.io/name=leat,app.kubernetes.io/component in (stream,analytics)";
+pub(crate) const OURS: &str =
+    "app.kubernetes.io/name=leat,app.kubernetes.io/component in (stream,analytics)";
+/// The labels of the Secret of a deleted resource: its namespace, and the StatefulSet of its volumes.
+pub(crate) const DELETED_IN: &str = "leat.dev/deleted-in";
+pub(crate) const DELETED_SET: &str = "leat.dev/stateful-set";
 /// Created by StatefulSets, not by the operator.
 const POD: &str = "Pod";
 const CLAIM: &str = "PersistentVolumeClaim";
@@ -123,6 +127,7 @@ const TRIGGERS_MAX: usize = 1024;
 
 pub(crate) struct Caches {
     pub(crate) streams: Store<Guarded>,
+    own_namespace: String,
     children: Vec<(&'static str, ApiResource, Store<DynamicObject>)>,
     /// Completes when all copies are filled. The future is shared, because kube wakes only the last
     /// of several waiters for a copy, and the others would never reconcile.
@@ -144,7 +149,7 @@ pub(crate) struct Watches {
 }
 
 /// Creates the local copies. They are empty until the watches are polled.
-pub(crate) fn start(client: &Client) -> (Arc<Caches>, Watches) {
+pub(crate) fn start(client: &Client, own_namespace: &str) -> (Arc<Caches>, Watches) {
     let memory = Arc::new(ReconcileMemory::default());
     let (triggers, triggered) = mpsc::channel(TRIGGERS_MAX);
     let (streams, touched) = streams(client, Arc::clone(&memory), triggers.clone());
@@ -182,6 +187,7 @@ pub(crate) fn start(client: &Client) -> (Arc<Caches>, Watches) {
     (
         Arc::new(Caches {
             streams,
+            own_namespace: own_namespace.to_owned(),
             children,
             filled,
             lost_since: Mutex::default(),
@@ -245,6 +251,14 @@ impl Caches {
         count(claims.iter().map(|claim| claim.meta()))
     }
 
+    fn has_kept_logs(&self, namespace: &str, set: &str) -> bool {
+        let has = |it: &DynamicObject, label, text: &str| {
+            it.labels().get(label).is_some_and(|it| it == text)
+        };
+        let secrets = self.in_namespace("Secret", &self.own_namespace);
+        secrets.iter().any(|it| has(it, DELETED_IN, namespace) && has(it, DELETED_SET, set))
+    }
+
     /// The state of a stream, without a request to the API server.
     pub(crate) fn observe(&self, stream: &Stream, memory: &ReconcileMemory) -> Observed {
         let all = self.streams.state();
@@ -305,6 +319,7 @@ impl Caches {
             claims: self.claims(&namespace, &set),
             neighbours,
             is_partial,
+            has_kept_logs: stream.spec.pool.is_some() && self.has_kept_logs(&namespace, &set),
             namesake: self.older_namesake(stream),
             replies: memory.replies(stream),
             loads: memory.loads(stream),
@@ -364,6 +379,7 @@ fn shorten(kind: &str, object: &mut DynamicObject) {
         }
         POD => json!({"spec": {"nodeName": data["spec"]["nodeName"]}, "status": status}),
         CLAIM => json!({"spec": data["spec"], "status": status}),
+        "Secret" if object.labels().contains_key(DELETED_IN) => json!({}),
         VOLUME => json!({"spec": {"nodeAffinity": data["spec"]["nodeAffinity"]}}),
         NODE => {
             json!({"spec": {"taints": data["spec"]["taints"]}, "status": {"conditions": status["conditions"]}})
@@ -377,8 +393,12 @@ fn shorten(kind: &str, object: &mut DynamicObject) {
     object.annotations_mut().clear();
 }
 
+/// A new stream that waits for the volumes of its restore must not keep the pool's current pods alive.
 fn is_neighbour(stream: &Stream, other: &Stream) -> bool {
+    let has_begun = !other.finalizers().is_empty()
+        || other.status.as_ref().is_some_and(|it| !it.shards.is_empty());
     stream.spec.pool.is_some()
+        && has_begun
         && stream.spec.pool == other.spec.pool
         && stream.metadata.namespace == other.metadata.namespace
         && stream.metadata.uid != other.metadata.uid

@@ -143,7 +143,7 @@ pub(crate) async fn send_requests(
                 RequestedAction::Inspect
             }
             ShardAction::Close => RequestedAction::Close,
-            ShardAction::Remove => RequestedAction::Remove,
+            ShardAction::Remove | ShardAction::Upload => RequestedAction::Remove,
         };
         let outcome = match reply {
             PodReply::Failed(_) if answers.iter().any(Result::is_err) => {

@@ -14,11 +14,13 @@ use tokio::signal::unix::{SignalKind, signal};
 use crate::args::RunArgs;
 use crate::controllers::shared::ControllerParts;
 use crate::controllers::{
-    analytics_app, analytics_snapshot, delivery_stream, lease_table, stream, video_stream,
+    analytics_app, analytics_snapshot, deleted, delivery_stream, face_collection, lease_table,
+    stream, video_stream, volume_claim,
 };
 use crate::lease::Lease;
 use crate::metrics::Metrics;
 use crate::server::{Served, serve};
+use crate::trash::Trash;
 use crate::trust::Trust;
 use crate::trust::endpoint::EndpointTrust;
 use crate::{format_level, observe};
@@ -96,9 +98,10 @@ async fn reconcile(client: Client, args: &RunArgs, metrics: Metrics) {
     let reporter =
         Reporter { controller: FIELD_MANAGER.to_owned(), instance: Some(args.identity.clone()) };
     let recorder = Recorder::new(client.clone(), reporter);
-    let (caches, watches) = observe::start(&client);
+    let (caches, watches) = observe::start(&client, &args.namespace);
     metrics.replicas.follow(&caches.streams);
     let parts = ControllerParts {
+        trash: Trash::new(client.clone(), &args.namespace),
         client,
         caches,
         settings: args.settings(level),
@@ -116,5 +119,8 @@ async fn reconcile(client: Client, args: &RunArgs, metrics: Metrics) {
         () = analytics_snapshot::run(parts.clone()) => {}
         () = video_stream::run(parts.clone()) => {}
         () = lease_table::run(parts.clone()) => {}
+        () = face_collection::run(parts.clone()) => {}
+        () = volume_claim::run(parts.clone()) => {}
+        () = deleted::run(parts.clone()) => {}
     }
 }

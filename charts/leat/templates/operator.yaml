@@ -75,6 +75,9 @@ spec:
         {{- if hasKey .Values.operator "lostVolumeDelaySeconds" }}
         - --lost-volume-delay={{ int .Values.operator.lostVolumeDelaySeconds }}
         {{- end }}
+        {{- if hasKey .Values "keepDeletedHours" }}
+        - --keep-deleted={{ int .Values.keepDeletedHours }}
+        {{- end }}
         - --region={{ .Values.region }}
         - --endpoint={{ include "leat.endpoint" . }}
         {{- if eq .Values.tls.mode "selfSigned" }}

@@ -13,19 +13,13 @@ metadata:
   labels:
     {{- include "leat.labels" (list . "operator") | nindent 4 }}
 rules:
-# Leat's resources. The operator deletes none, and creates only the Streams that store the records
-# of other resources. The operator gives its pods permission to read these resources, and the
+# Leat's resources. The operator deletes none. It creates the Streams that store the records of other
+# resources, and restores deleted ones. The operator gives its pods permission to read these resources, and the
 # Secrets and ConfigMaps that they refer to. Kubernetes requires that the operator has these
 # permissions itself.
 - apiGroups: [leat.dev]
-  resources: [streams, deliverystreams, analyticsapps, analyticssnapshots, videostreams, leasetables]
-  verbs: [get, list, watch, update, patch]
-- apiGroups: [leat.dev]
-  resources: [facecollections]
-  verbs: [get, list, watch]
-- apiGroups: [leat.dev]
-  resources: [streams]
-  verbs: [create]
+  resources: [streams, deliverystreams, analyticsapps, analyticssnapshots, videostreams, leasetables, facecollections]
+  verbs: [get, list, watch, create, update, patch]
 - apiGroups: [leat.dev]
   resources:
   - streams/status
@@ -34,6 +28,7 @@ rules:
   - analyticssnapshots/status
   - videostreams/status
   - leasetables/status
+  - facecollections/status
   verbs: [update, patch]
 # Required for owner references if the cluster uses OwnerReferencesPermissionEnforcement.
 - apiGroups: [leat.dev]
@@ -86,10 +81,10 @@ rules:
 - apiGroups: [""]
   resources: [pods/eviction]
   verbs: [create]
-# To give each namespace the certificate authority of the AWS endpoint.
+# To give each namespace the certificate authority of the AWS endpoint, and to see that one is being deleted.
 - apiGroups: [""]
   resources: [namespaces]
-  verbs: [list, watch]
+  verbs: [get, list, watch]
 # To place replicas in different zones, and to find volumes that no node can reach.
 - apiGroups: [""]
   resources: [nodes, persistentvolumes]
@@ -98,6 +93,16 @@ rules:
 - apiGroups: [""]
   resources: [persistentvolumeclaims]
   verbs: [get, list, watch, patch, delete]
+# To keep the volumes of deleted resources for a while, to restore them, and to delete their objects in the end.
+- apiGroups: [""]
+  resources: [persistentvolumes]
+  verbs: [get, patch]
+- apiGroups: [""]
+  resources: [persistentvolumeclaims]
+  verbs: [create]
+- apiGroups: [batch]
+  resources: [jobs]
+  verbs: [get, create, delete]
 - apiGroups: [storage.k8s.io]
   resources: [storageclasses]
   verbs: [list, watch]
@@ -125,7 +130,7 @@ subjects:
   name: leat-operator
   namespace: {{ .Release.Namespace }}
 ---
-# For the election of the active operator.
+# For the election of the active operator, and for the Secrets that store deleted resources.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -137,6 +142,9 @@ rules:
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
   verbs: [get, create, update]
+- apiGroups: [""]
+  resources: [secrets]
+  verbs: [update, delete]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

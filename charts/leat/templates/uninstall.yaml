@@ -1,7 +1,10 @@
 {{- /* Runs when the operator has lost its permissions, so that it cannot add its finalizers again. */}}
 {{- define "leat.uninstallRules" -}}
 - apiGroups: [leat.dev]
-  resources: [streams, deliverystreams, analyticsapps, analyticssnapshots, videostreams, leasetables]
+  resources: [streams, deliverystreams, analyticsapps, analyticssnapshots, videostreams, leasetables, facecollections]
+  verbs: [get, list, patch]
+- apiGroups: [""]
+  resources: [persistentvolumeclaims]
   verbs: [get, list, patch]
 - apiGroups: [leat.dev]
   resources:

@@ -10,7 +10,7 @@ use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
 use kube::{Api, Client, ResourceExt};
 use resource_rules::bindings::Bindings;
-use resource_rules::names::FIELD_MANAGER;
+use resource_rules::is_reserved_secret;
 use resource_rules::warm_storage::gateway_secrets;
 use resources::pods::SecretRef;
 use tokio::sync::Mutex;
@@ -73,7 +73,7 @@ impl NamespaceSecrets {
                 continue;
             }
             let entries = match tokio::time::timeout(READ_MAX, self.api.get_opt(name)).await {
-                Ok(Ok(Some(secret))) if is_reserved(&secret) => {
+                Ok(Ok(Some(secret))) if is_reserved_secret(secret.labels()) => {
                     tracing::warn!(
                         secret = name,
                         "Secret ignored: destinations cannot use the Secrets of Leat itself"
@@ -159,14 +159,6 @@ pub(crate) fn open_bucket(
             Ok(stores.open_for_own_data(&bucket))
         })
     })
-}
-
-/// True for Secrets of Leat itself. They contain access keys and the cluster's keys, which must never be sent to a
-/// destination.
-fn is_reserved(secret: &Secret) -> bool {
-    let labels = secret.labels();
-    labels.contains_key("leat.dev/access-key")
-        || labels.get("app.kubernetes.io/managed-by").is_some_and(|by| by == FIELD_MANAGER)
 }
 
 impl Secrets for NamespaceSecrets {

@@ -2,6 +2,7 @@
 
 pub(crate) mod bindings;
 mod defaults;
+mod definitions;
 mod deliveries;
 mod fairness;
 mod flink;

@@ -9,6 +9,7 @@ mod admission;
 mod alone;
 mod analytics;
 mod console;
+mod deletion;
 mod deliveries;
 mod faults;
 mod functions;

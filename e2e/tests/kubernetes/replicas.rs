@@ -246,7 +246,7 @@ async fn a_deleted_stream_of_a_pool_leaves_no_replica() {
         logs.collect::<Vec<_>>()
     };
     wait("all replicas", READY_MAX, || Ok((logs() == [2, 2, 2]).then_some(()))).unwrap();
-    fixture.kubectl(&["delete", CLICKS, "--timeout=120s"]);
+    fixture.erase(CLICKS);
     // Each change of the catalog makes the pods open the shards that they lack.
     fixture.kubectl(&["label", "stream/stays", "changed=true"]);
     fixture.wait_for_put("stays").await;

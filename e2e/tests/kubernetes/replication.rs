@@ -8,7 +8,7 @@ mod history;
 mod outages;
 mod production;
 mod products;
-mod restores;
+pub(crate) mod restores;
 mod tiers;
 mod upgrade;
 

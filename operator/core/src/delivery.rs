@@ -6,10 +6,12 @@
 //!  pods      ──► a StatefulSet in role `delivery`, whose pods read the DeliveryStreams that are assigned to them
 //! ```
 
+pub(crate) mod drain;
+
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use model::UnixMillis;
 use resource_rules::delivery::{destination_version, destination_version_hash};
-use resource_rules::{names, source_stream_spec};
+use resource_rules::{deletion, names, source_stream_spec};
 use resources::conditions::{ConditionState, reasons, types};
 use resources::delivery_stream::{DeliveryPod, DeliveryStreamStatus};
 use resources::pods::PodSettings;
@@ -45,6 +47,10 @@ impl Workload for DeliveryStream {
 
     fn pod_settings(&self) -> Option<&PodSettings> {
         self.spec.pods.as_ref()
+    }
+
+    fn has_ended(&self) -> bool {
+        self.metadata.deletion_timestamp.is_some() && !deletion::drains(self)
     }
 
     fn name_field(&self) -> Option<(&'static str, &str)> {

@@ -3,6 +3,7 @@
 
 mod analytics;
 mod changes;
+pub mod deleted;
 mod delivery;
 mod difference;
 pub mod labels;
@@ -28,13 +29,14 @@ pub use analytics::flink::{
 };
 pub use analytics::sql::{adopt_claim, has_outdated_claim_template};
 pub use changes::ObjectChange;
+pub use delivery::drain::{Drain, drain};
 pub use delivery::has_named_source;
 pub use difference::first_difference;
 pub use lease_table::decide_lease_table;
 pub use lost_volumes::{LostVolume, is_volume_lost, volume_zones};
 pub use nodes::{can_take_pod, is_stranded};
 pub use obstacles::{Obstacles, UnreadyPod};
-pub use pod_owners::{Children, is_orphaning, is_ours};
+pub use pod_owners::{Children, is_orphaning, is_ours, is_owned_by};
 pub use status::report_rejection;
 pub use stream::{
     BoundClaim, Decision, Finalizer, FormerStreams, Observed, PodAnswer, PodCheck, PodLogs,
@@ -42,5 +44,5 @@ pub use stream::{
     ShardRequest, SpecEdit, VolumeClaims, decide, failure_reason, has_replicas, is_owner,
     needs_nodes, owners,
 };
-pub use unreconciled::{uninstalled, unreadable};
+pub use unreconciled::{deleting, uninstalled, unreadable};
 pub use workload::{Workload, WorkloadDecision, WorkloadObserved};

@@ -3,6 +3,7 @@
 
 mod access;
 mod disruption_budget;
+mod erase_job;
 mod network;
 pub(crate) mod scheduling;
 mod stateful_set;
@@ -31,6 +32,7 @@ use serde_json::Value;
 
 use crate::labels::{self, PodRole};
 pub use disruption_budget::Evictions;
+pub use erase_job::{erase_job, erase_job_account};
 pub use scheduling::scheduling_error;
 
 /// The operator's settings for all objects that it creates.
@@ -58,6 +60,8 @@ pub struct Settings {
     pub pool_volume_size: String,
     /// The time after which a pod with replicas gets a new volume if no node can reach its own. `None` for never.
     pub lost_volume_delay: Option<Duration>,
+    /// The time for which the data of deleted resources stays.
+    pub keep_deleted: Duration,
     /// The region in ARNs.
     pub region: String,
     /// The URL of the AWS API, for the programs of users.

@@ -26,7 +26,8 @@ pub(crate) fn owner(kind: &str, metadata: &ObjectMeta, is_controller: bool) -> O
     }
 }
 
-pub(crate) fn is_owned_by(object: &Value, owner: &ObjectMeta) -> bool {
+#[must_use]
+pub fn is_owned_by(object: &Value, owner: &ObjectMeta) -> bool {
     let mut owners = object["metadata"]["ownerReferences"].as_array().into_iter().flatten();
     owners.any(|reference| owner.uid.as_deref().is_some_and(|uid| reference["uid"] == uid))
 }

@@ -95,6 +95,8 @@ pub struct Observed {
     pub neighbours: Vec<Stream>,
     /// True when this version cannot parse some streams, so that the pool may have more of them.
     pub is_partial: bool,
+    /// True when the volumes of the pool keep the logs of deleted streams.
+    pub has_kept_logs: bool,
     /// An older stream in the namespace with the same name in the AWS API.
     pub namesake: Option<String>,
     /// The replies of the pods to the last requests.
@@ -194,6 +196,8 @@ pub struct Decision {
     /// The text of a warning event.
     pub warning: Option<String>,
     pub finalizer: Finalizer,
+    /// True to store the [way back](crate::deleted) of the deleted stream, before anything is removed.
+    pub keeps: bool,
     /// Objects to delete.
     pub removal: Option<Removal>,
     pub restart: Option<PodRestart>,
@@ -365,6 +369,7 @@ pub fn decide(
         // Its absence marks a copy from an earlier version.
         identity: missing_identity(stream).filter(|_| !before.shards.is_empty()),
         warning: plan.warning,
+        keeps: false,
         removal: None,
         restart,
         next: Some(if settled { EXPIRY_PAUSE } else { RETRY_PAUSE }),

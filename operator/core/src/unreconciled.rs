@@ -1,4 +1,4 @@
-//! Conditions of resources that the operator does not reconcile: it cannot parse them, or it is uninstalled.
+//! Conditions of resources that the operator does not reconcile: it cannot parse them, they are deleted, or it is uninstalled.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use model::UnixMillis;
@@ -23,6 +23,12 @@ pub fn uninstalled(object: &Value, now: UnixMillis) -> Option<Value> {
     let message =
         "Leat is uninstalled, so clients have no endpoint. Reinstall Leat to restore access";
     patch(object, &[not_ready(reasons::UNINSTALLED, message.to_owned())], now)
+}
+
+/// The merge patch for a resource whose deletion waits.
+#[must_use]
+pub fn deleting(object: &Value, why: String, now: UnixMillis) -> Option<Value> {
+    patch(object, &[not_ready(reasons::DELETING, why)], now)
 }
 
 /// `None` when the status has these states already. Its other parts stay as they are, except Reconciling.

@@ -49,6 +49,11 @@ pub trait Workload:
         true
     }
 
+    /// True if the resource is deleted, and has no more work for its pods.
+    fn has_ended(&self) -> bool {
+        self.meta().deletion_timestamp.is_some()
+    }
+
     /// The field of the spec that can set the name in the AWS API, and that name.
     fn name_field(&self) -> Option<(&'static str, &str)> {
         None
@@ -83,7 +88,7 @@ pub trait Workload:
             let metadata = other.meta();
             metadata.namespace == own.namespace
                 && metadata.uid != own.uid
-                && metadata.deletion_timestamp.is_none()
+                && !other.has_ended()
                 && other.stateful_set() == set
         });
         let mut members: Vec<Self> =
@@ -182,8 +187,10 @@ pub(crate) fn hidden_stream_change<K: Resource<DynamicType = ()> + Identified>(
     wanted.metadata.owner_references = Some(vec![owner(&K::kind(&()), resource.meta(), true)]);
     let identity = identity_of(&wanted.metadata, resource.first_uid());
     wanted.annotations_mut().insert(names::IDENTITY.to_owned(), identity);
-    if let Some(request) = annotation(resource.meta(), names::RESTORE_VOLUMES) {
-        wanted.annotations_mut().insert(names::RESTORE_VOLUMES.to_owned(), request.to_owned());
+    for name in [names::RESTORE_VOLUMES, names::ERASE] {
+        let inherited =
+            annotation(resource.meta(), name).map(|text| (name.to_owned(), text.to_owned()));
+        wanted.annotations_mut().extend(inherited);
     }
     let existing = existing.iter().map(|stream| ("Stream", json!(stream))).collect();
     differing(vec![("Stream", json!(wanted))], &existing).pop()

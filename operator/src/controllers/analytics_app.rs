@@ -4,7 +4,6 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use kube::ResourceExt;
 use kube::api::{Api, DeleteParams, Preconditions};
 use kube::core::DeserializeGuard;
-use kube::runtime::controller::Action;
 use kube::runtime::reflector::Store;
 use operator_core::{adopt_claim, has_outdated_claim_template};
 use resource_rules::identity::Identified;
@@ -16,7 +15,7 @@ use super::flink::{self, LoadHistories};
 use super::shared::{ControllerParts, Kind, Reconciled, Reconciler};
 use super::workload;
 use crate::execute::{self, ExecuteError};
-use crate::metrics::{Outcome, ReconciledKind};
+use crate::metrics::ReconciledKind;
 use crate::observe::claim_name;
 
 impl Kind for AnalyticsApp {
@@ -41,7 +40,9 @@ impl Reconciler for Applications {
     async fn reconcile(&self, parts: &ControllerParts, app: &AnalyticsApp) -> Reconciled {
         if app.metadata.deletion_timestamp.is_some() {
             self.loads.forget(app);
-            return Ok((Action::await_change(), Outcome::Unchanged));
+        }
+        if let Some(ended) = parts.guard(app).await? {
+            return Ok(ended);
         }
         if app.spec.runtime == Runtime::Flink {
             let others = workload::observe_others(app, &self.all);

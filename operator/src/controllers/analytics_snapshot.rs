@@ -12,7 +12,7 @@ use kube::runtime::controller::Action;
 use model::{Clock, SystemClock};
 use operator_core::{
     EndedTask, FlinkObserved, SnapshotObserved, SnapshotStep, StorageTask, TaskFailure,
-    decide_snapshot, is_orphaning, snapshot_source, snapshot_trigger,
+    decide_snapshot, snapshot_source, snapshot_trigger,
 };
 use resources::analytics_snapshot::SnapshotPhase;
 use resources::{AnalyticsApp, AnalyticsSnapshot};
@@ -64,15 +64,16 @@ impl Reconciler for Snapshots {
 
     async fn reconcile(&self, parts: &ControllerParts, snapshot: &AnalyticsSnapshot) -> Reconciled {
         let is_deleted = snapshot.metadata.deletion_timestamp.is_some();
-        if !has_finalizer(snapshot) {
-            if is_deleted {
-                self.tasks().remove(&snapshot.uid().unwrap_or_default());
-                return Ok((Action::await_change(), Outcome::Unchanged));
-            }
-            return parts.set_finalizer(snapshot, true).await;
+        if is_deleted && !has_finalizer(snapshot) {
+            self.tasks().remove(&snapshot.uid().unwrap_or_default());
+            return Ok((Action::await_change(), Outcome::Unchanged));
         }
-        if is_deleted && is_orphaning(&snapshot.metadata) {
-            return parts.set_finalizer(snapshot, false).await;
+        let step = match is_deleted {
+            true => parts.begin_deletion(snapshot, None).await?,
+            false => parts.begin(snapshot, true).await?,
+        };
+        if let Some(ended) = step {
+            return Ok(ended);
         }
         let phase = snapshot.status.as_ref().map(|status| status.phase).unwrap_or_default();
         let applications = match is_deleted || phase == SnapshotPhase::Creating {

@@ -10,14 +10,17 @@ use kube::runtime::controller::Action;
 use kube::runtime::reflector::{ObjectRef, Store};
 use kube::runtime::watcher;
 use model::{Clock, ShardState, SystemClock, UnixMillis};
-use operator_core::{has_named_source, is_orphaning};
+use operator_core::{Drain, deleting, drain, has_named_source, is_orphaning};
+use resource_rules::deletion::{erases, kept_until};
 use resource_rules::identity::Identified;
 use resource_rules::{Topology, names};
 use resources::{DeliveryStream, Stream};
+use serde_json::json;
 use wire::LEASE;
 
 use super::shared::{ControllerParts, Kind, Reconciled, Reconciler};
 use super::workload;
+use crate::events::{self, Note};
 use crate::execute::{ExecuteError, has_finalizer};
 use crate::metrics::{Outcome, ReconciledKind};
 use crate::pod_requests::{self, StreamLocation};
@@ -53,8 +56,11 @@ impl Reconciler for DeliveryStreams {
         if stream.metadata.deletion_timestamp.is_some() {
             return finish_deletion(stream, parts).await;
         }
-        if has_named_source(stream) && !has_finalizer(stream) {
-            return parts.set_finalizer(stream, true).await;
+        // Without a way back, it still delivers its last records, or deletes its checkpoints.
+        if let Some(ended) =
+            parts.begin(stream, has_named_source(stream) || !erases(&stream.metadata)).await?
+        {
+            return Ok(ended);
         }
         workload::reconcile(parts, stream, &self.0, find_source(stream, parts)).await
     }
@@ -87,20 +93,48 @@ fn find_source(stream: &DeliveryStream, parts: &ControllerParts) -> Option<Strea
     sources.reduce(|one, two| if names::is_older_namesake(one, two) { two } else { one }).cloned()
 }
 
-/// Finishes a deletion: when the pods are gone, the checkpoints in the source's shards are deleted.
+/// Finishes a deletion. The records of producers are delivered first. Checkpoints in the shards of a named source are deleted when
+/// the pods are gone.
 async fn finish_deletion(stream: &DeliveryStream, parts: &ControllerParts) -> Reconciled {
     if !has_finalizer(stream) {
         return Ok((Action::await_change(), Outcome::Unchanged));
     }
-    if is_orphaning(&stream.metadata) {
+    let (namespace, now) = (stream.namespace().unwrap_or_default(), SystemClock.now());
+    let again = Ok((Action::requeue(FORGET_PAUSE), Outcome::Unchanged));
+    let mut note = None;
+    if !is_orphaning(&stream.metadata) && kept_until(&stream.metadata).is_none() {
+        let set = parts.child(&namespace, "StatefulSet", &names::delivery_set(stream)).await?;
+        match drain(stream, find_source(stream, parts).as_ref(), set.as_ref(), now) {
+            Drain::Done => {}
+            Drain::Wait(why) => {
+                parts.patch_status(stream, deleting(&json!(stream), why, now).as_ref()).await?;
+                return again;
+            }
+            Drain::GiveUp(why) => {
+                tracing::warn!(
+                    name = stream.name_any(),
+                    namespace,
+                    "a DeliveryStream is deleted, but {why}"
+                );
+                events::publish(
+                    &parts.recorder,
+                    stream,
+                    vec![Note::warning("RecordsUndelivered", why.clone())],
+                )
+                .await;
+                note = Some(why);
+            }
+        }
+    }
+    if let Some(ended) = parts.begin_deletion(stream, note).await? {
+        return Ok(ended);
+    }
+    if !has_named_source(stream) {
         return parts.set_finalizer(stream, false).await;
     }
     let deleted =
         stream.metadata.deletion_timestamp.as_ref().map_or(0, |time| time.0.as_millisecond());
-    let now = SystemClock.now();
     let waited = now.since(UnixMillis(u64::try_from(deleted).unwrap_or_default()));
-    let namespace = stream.namespace().unwrap_or_default();
-    let again = Ok((Action::requeue(FORGET_PAUSE), Outcome::Unchanged));
     if stream.spec.pool.is_some() {
         if waited < LEASE {
             return again;
@@ -122,7 +156,10 @@ async fn finish_deletion(stream: &DeliveryStream, parts: &ControllerParts) -> Re
         }
     }
     if waited < FORGET_MAX {
-        if let Err(why) = forget(stream, parts).await {
+        // Otherwise, a new delivery stream with this name would continue where this one stood before a restore.
+        let mut consumers = vec![model::restored_consumer(stream.delivery_stream_name())];
+        consumers.extend(own_consumer(stream).filter(|_| kept_until(&stream.metadata).is_none()));
+        if let Err(why) = forget(stream, &consumers, parts).await {
             tracing::info!(
                 name = stream.name_any(),
                 namespace,
@@ -142,12 +179,21 @@ async fn finish_deletion(stream: &DeliveryStream, parts: &ControllerParts) -> Re
     parts.set_finalizer(stream, false).await
 }
 
-/// Deletes the delivery stream's checkpoints in the shards of its source, if that exists.
-async fn forget(stream: &DeliveryStream, parts: &ControllerParts) -> Result<(), String> {
+/// The name of the delivery stream's checkpoints in a Stream that it does not own.
+pub(super) fn own_consumer(stream: &DeliveryStream) -> Option<String> {
+    stream.first_id().filter(|_| has_named_source(stream)).map(names::delivery_consumer)
+}
+
+/// Deletes checkpoints in the shards of the delivery stream's source, if that exists.
+pub(super) async fn forget(
+    stream: &DeliveryStream,
+    consumers: &[String],
+    parts: &ControllerParts,
+) -> Result<(), String> {
     let source = find_source(stream, parts);
     let source = source.filter(|source| source.metadata.deletion_timestamp.is_none());
     let Some(source) = source else { return Ok(()) };
-    let (Some(shards), Some(uid)) = (StreamLocation::of(&source), stream.first_id()) else {
+    let Some(shards) = StreamLocation::of(&source) else {
         return Ok(());
     };
     let topology = source.status.as_ref().map(Topology::of).transpose();
@@ -157,12 +203,9 @@ async fn forget(stream: &DeliveryStream, parts: &ControllerParts) -> Result<(), 
     let existing = topology.shards.shards().iter().filter(|it| it.state != ShardState::Pending);
     let shard_pods: Vec<_> =
         existing.map(|it| (it.id, topology.pods_of(it.id).cloned().collect())).collect();
-    // Otherwise, a new delivery stream with this name would continue where this one stood before a restore.
-    for consumer in
-        [names::delivery_consumer(uid), model::restored_consumer(stream.delivery_stream_name())]
-    {
+    for consumer in consumers {
         let tls = parts.trust.material().tls();
-        pod_requests::forget_consumer(shard_pods.clone(), &shards, &consumer, tls).await?;
+        pod_requests::forget_consumer(shard_pods.clone(), &shards, consumer, tls).await?;
     }
     Ok(())
 }

@@ -33,8 +33,8 @@ impl Reconciler for LeaseTables {
     type Resource = LeaseTable;
 
     async fn reconcile(&self, parts: &ControllerParts, table: &LeaseTable) -> Reconciled {
-        if table.metadata.deletion_timestamp.is_some() {
-            return Ok((Action::await_change(), Outcome::Unchanged));
+        if let Some(ended) = parts.guard(table).await? {
+            return Ok(ended);
         }
         let identified = parts.identify(table).await?;
         let table = identified.as_ref().unwrap_or(table);

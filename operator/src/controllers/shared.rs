@@ -17,6 +17,7 @@ use model::{Clock, SystemClock, UnixMillis};
 use operator_core::manifests::Settings;
 use operator_core::{ObjectChange, report_rejection};
 use resource_rules::identity::Identified;
+use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use tokio::time::Instant;
@@ -24,6 +25,7 @@ use tokio::time::Instant;
 use crate::execute::{self, ExecuteError};
 use crate::metrics::{KindLabels, Metrics, Outcome, ReconcileLabels, ReconciledKind};
 use crate::observe::{Caches, read};
+use crate::trash::Trash;
 use crate::trust::Trust;
 use crate::trust::endpoint::EndpointTrust;
 
@@ -44,6 +46,7 @@ pub(super) trait Kind:
     + Clone
     + Debug
     + DeserializeOwned
+    + Serialize
     + Send
     + Sync
     + 'static
@@ -54,6 +57,8 @@ pub(super) trait Kind:
 /// The work of a controller on one resource.
 pub(super) trait Reconciler: Send + Sync + 'static {
     type Resource: Kind;
+    /// False for a controller that also works while the definition of Streams is missing.
+    const USES_CACHES: bool = true;
 
     fn reconcile(
         &self,
@@ -68,6 +73,7 @@ pub(crate) struct ControllerParts {
     pub(crate) client: Client,
     pub(crate) caches: Arc<Caches>,
     pub(crate) settings: Settings,
+    pub(crate) trash: Trash,
     pub(crate) trust: Arc<Trust>,
     pub(crate) endpoint: Arc<EndpointTrust>,
     pub(crate) metrics: Metrics,
@@ -89,7 +95,9 @@ impl ControllerParts {
         let reconcile = |guarded: Arc<DeserializeGuard<R::Resource>>,
                          context: Arc<(ControllerParts, R)>| async move {
             let (parts, reconciler) = &*context;
-            parts.caches.filled().await;
+            if R::USES_CACHES {
+                parts.caches.filled().await;
+            }
             parts.reconcile(&guarded, |resource| reconciler.reconcile(parts, resource)).await
         };
         controller

@@ -17,8 +17,10 @@ use operator_core::{
     Decision, Finalizer, ObjectChange, Observed, PodReply, RestartKind, ShardRequest, decide,
     owners, report_rejection,
 };
+use resource_rules::deletion::erases;
 use resource_rules::names;
 use resources::Stream;
+use serde_json::json;
 
 use super::shared::{CONFLICT_PAUSE, ControllerParts, Kind, Reconciled, log_watch_error};
 use crate::events::{self, Note};
@@ -127,6 +129,11 @@ fn after_error(guarded: Arc<Guarded>, error: &ExecuteError, ctx: Arc<Context>) -
 async fn reconcile_stream(cached: &Stream, ctx: &Arc<Context>) -> Reconciled {
     let now = SystemClock.now();
     let stream = ctx.memory.newest(cached);
+    if stream.status.as_ref().is_none_or(|it| it.shards.is_empty())
+        && let Some(ended) = ctx.parts.take_deleted(&stream).await?
+    {
+        return Ok(ended);
+    }
     let mut observed = ctx.parts.caches.observe(&stream, &ctx.memory);
     let (namespace, set) = (stream.namespace().unwrap_or_default(), names::stateful_set(&stream));
     if stream.metadata.deletion_timestamp.is_none() {
@@ -141,7 +148,12 @@ async fn reconcile_stream(cached: &Stream, ctx: &Arc<Context>) -> Reconciled {
         .restart
         .as_ref()
         .is_some_and(|it| matches!(it.kind, RestartKind::ReplaceVolume { .. }));
-    if !removes_pods && !replaces_volume && decision.removal.is_none() && !is_last {
+    if !removes_pods
+        && !replaces_volume
+        && decision.removal.is_none()
+        && !is_last
+        && !decision.keeps
+    {
         return carry_out(&stream, &observed, decision, now, ctx).await;
     }
     // Volumes may be deleted with the pods. So the decision is made again with data from the API
@@ -153,6 +165,12 @@ async fn reconcile_stream(cached: &Stream, ctx: &Arc<Context>) -> Reconciled {
     let (neighbours, is_partial) = (fresh.neighbours, fresh.is_partial);
     let again = ctx.parts.caches.observe_with(&stream, neighbours, is_partial, &ctx.memory);
     let mut observed = Observed { unlabelled: observed.unlabelled, ..again };
+    if stream.spec.pool.is_some() {
+        // Read after the streams: a stream that has left their list is in this one.
+        let deleted =
+            ctx.parts.trash.of_set(&namespace, &set).await.map_err(ExecuteError::Trash)?;
+        observed.has_kept_logs = !deleted.is_empty();
+    }
     if stream.metadata.deletion_timestamp.is_some() {
         let result = observe::fresh_set(&ctx.parts.client, &namespace, &set, &mut observed).await;
         result.map_err(ExecuteError::List)?;
@@ -186,10 +204,17 @@ async fn carry_out(
         identity,
         warning,
         finalizer,
+        keeps,
         removal,
         restart,
         next,
     } = decision;
+    if keeps {
+        return ctx.parts.keep(stream, None).await;
+    }
+    if finalizer == Finalizer::Remove && erases(&stream.metadata) {
+        ctx.parts.trash.pass_on_erasure(&json!(stream)).await.map_err(ExecuteError::Trash)?;
+    }
     if let Some(removal) = &removal {
         execute::remove(&ctx.parts.client, stream, removal).await?;
         ctx.parts.count_write(Stream::LABEL);

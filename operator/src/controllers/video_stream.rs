@@ -1,7 +1,6 @@
 //! The controller of VideoStreams.
 
 use kube::core::DeserializeGuard;
-use kube::runtime::controller::Action;
 use kube::runtime::reflector::{ObjectRef, Store};
 use kube::runtime::watcher;
 use kube::{Api, ResourceExt};
@@ -10,7 +9,7 @@ use resources::{Stream, VideoStream};
 
 use super::shared::{ControllerParts, Kind, Reconciled, Reconciler};
 use super::workload;
-use crate::metrics::{Outcome, ReconciledKind};
+use crate::metrics::ReconciledKind;
 
 impl Kind for VideoStream {
     const LABEL: ReconciledKind = ReconciledKind::VideoStream;
@@ -30,8 +29,8 @@ impl Reconciler for VideoStreams {
     type Resource = VideoStream;
 
     async fn reconcile(&self, parts: &ControllerParts, stream: &VideoStream) -> Reconciled {
-        if stream.metadata.deletion_timestamp.is_some() {
-            return Ok((Action::await_change(), Outcome::Unchanged));
+        if let Some(ended) = parts.guard(stream).await? {
+            return Ok(ended);
         }
         let media = ObjectRef::new(&names::media_stream(&stream.name_any()));
         let media =

@@ -145,7 +145,7 @@ impl Applications {
         let ended = ended.map(async |(uid, (_, running))| (uid, running.stop().await));
         let previous: HashMap<_, _> = join_all(ended).await.into_iter().collect();
         let known: HashSet<StreamUid> = catalog.iter().map(|application| application.uid).collect();
-        for removed in self.known.difference(&known) {
+        for removed in self.known.difference(&known).filter(|it| !self.files(**it).is_kept()) {
             if let Err(error) = block_in_place(|| self.files(*removed).remove()) {
                 tracing::warn!(%error, "removing the files of a deleted application failed");
             }

@@ -2,6 +2,7 @@
 //!
 //! ```text
 //!  UID.json           the progress
+//!  UID.kept           the time until which the files of a deleted application stay
 //!  UID/checkpoints/   the newest checkpoint
 //!  UID/snapshots/     checkpoints with names
 //!  UID/work/          the state of the running engine
@@ -10,6 +11,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
+use model::UnixMillis;
 use resources::analytics_app::SqlSnapshot;
 use storage::crashsafe;
 
@@ -100,4 +102,50 @@ impl AppFiles {
         remove_directory(&self.progress.with_extension(""))?;
         crashsafe::remove_file(&self.progress)
     }
+
+    /// Lets the files outlive their deleted application, which may be restored until this time.
+    ///
+    /// # Errors
+    /// The disk failed.
+    pub fn keep_until(&self, time: UnixMillis) -> io::Result<()> {
+        if !self.progress.exists() {
+            return Ok(());
+        }
+        crashsafe::write_file(&self.progress.with_extension(KEPT), time.0.to_string().as_bytes())
+    }
+
+    pub(crate) fn is_kept(&self) -> bool {
+        self.progress.with_extension(KEPT).exists()
+    }
+
+    /// Removes the kept files whose time is over. Those of restored applications stay for good.
+    ///
+    /// # Errors
+    /// The disk failed.
+    pub fn remove_expired(
+        directory: &Path,
+        is_restored: impl Fn(u64) -> bool,
+        now: UnixMillis,
+    ) -> io::Result<()> {
+        if !directory.exists() {
+            return Ok(());
+        }
+        for entry in directory.read_dir()? {
+            let file = entry?.path();
+            let id = file.file_stem().and_then(|it| u64::from_str_radix(it.to_str()?, 16).ok());
+            let Some(id) = id.filter(|_| file.extension().is_some_and(|it| it == KEPT)) else {
+                continue;
+            };
+            if !is_restored(id) {
+                if !std::fs::read_to_string(&file)?.parse().is_ok_and(|until: u64| until < now.0) {
+                    continue;
+                }
+                AppFiles::new(directory, id).remove()?;
+            }
+            crashsafe::remove_file(&file)?;
+        }
+        Ok(())
+    }
 }
+
+const KEPT: &str = "kept";

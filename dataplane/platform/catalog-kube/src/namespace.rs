@@ -12,8 +12,9 @@ use kube::api::{DeleteParams, Patch, PatchParams, PostParams, Preconditions};
 use kube::{Api, Error, ResourceExt};
 use model::StreamName;
 use resource_catalog::{CatalogResource, ResourceEdit};
-use resource_rules::Installation;
+use resource_rules::{Installation, deletion, names};
 use resources::Stream;
+use serde_json::json;
 use tokio::sync::watch;
 
 use crate::cache::{Cached, ResourceCache};
@@ -93,13 +94,9 @@ impl<K: CatalogResource> Namespace<K> {
 
     async fn delete(&self, entry: &Cached<K>) -> Result<Arc<K::Entry>, ChangeError> {
         let (name, resource) = (entry.value.name(), &entry.resource);
-        let params = DeleteParams {
-            preconditions: Some(Preconditions {
-                uid: resource.uid(),
-                resource_version: resource.resource_version(),
-            }),
-            ..DeleteParams::default()
-        };
+        self.mark_erased(resource).await.map_err(|error| refused(name, error))?;
+        let meant = Preconditions { uid: resource.uid(), resource_version: None };
+        let params = DeleteParams { preconditions: Some(meant), ..DeleteParams::default() };
         let deleted = self.api().delete(&resource.name_any(), &params).await;
         match deleted.map_err(|error| refused(name, error))? {
             // The resource has a finalizer: it is deleted once the operator has cleaned up.
@@ -113,6 +110,33 @@ impl<K: CatalogResource> Namespace<K> {
                 Ok(Arc::new(deleted))
             }
         }
+    }
+
+    /// Tells the operator that the deletion is deliberate, unless the resource was changed since it was read.
+    async fn mark_erased(&self, resource: &K) -> kube::Result<()> {
+        let annotations = json!({names::ERASE: "true"});
+        let params =
+            PatchParams { field_manager: write_params().field_manager, ..PatchParams::default() };
+        // Without the finalizer, the name is free when the call returns.
+        let mut finalizers = resource.finalizers().to_vec();
+        finalizers.retain(|it| it != names::FINALIZER || resource.is_erased_by_operator());
+        let patch = json!({"metadata": {
+            "resourceVersion": resource.resource_version(),
+            "annotations": annotations,
+            "finalizers": finalizers,
+        }});
+        self.api().patch(&resource.name_any(), &params, &Patch::Merge(patch)).await?;
+        let Some(name) = deletion::hidden_stream(&K::kind(&()), resource.meta()) else {
+            return Ok(());
+        };
+        let streams: Api<Stream> = Api::namespaced(self.cache.client.clone(), &self.namespace);
+        let owners =
+            streams.get_metadata_opt(&name).await?.and_then(|it| it.metadata.owner_references);
+        if owners.iter().flatten().any(|owner| Some(&owner.uid) == resource.meta().uid.as_ref()) {
+            let patch = Patch::Merge(json!({"metadata": {"annotations": annotations}}));
+            streams.patch_metadata(&name, &params, &patch).await?;
+        }
+        Ok(())
     }
 
     /// Stores credentials from a request in a Secret, whose earlier entries remain. The resource owns the Secret, so Kubernetes

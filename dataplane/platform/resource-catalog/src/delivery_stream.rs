@@ -206,6 +206,10 @@ impl CatalogResource for resources::DeliveryStream {
         entry.phase = DeliveryPhase::Deleting;
     }
 
+    fn is_erased_by_operator(&self) -> bool {
+        self.spec.source.as_ref().is_some_and(|source| source.stream.is_some())
+    }
+
     fn is_hidden(&self) -> bool {
         false
     }

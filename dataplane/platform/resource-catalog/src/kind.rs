@@ -86,6 +86,11 @@ pub trait CatalogResource:
     /// Marks an entry as being deleted.
     fn set_deleting(_: &mut Self::Entry) {}
 
+    /// True if the operator has work to do after a deletion that erases the data.
+    fn is_erased_by_operator(&self) -> bool {
+        false
+    }
+
     /// True if the AWS API does not show the resource. Kinds with a state for their deletion remain visible during it.
     fn is_hidden(&self) -> bool {
         self.meta().deletion_timestamp.is_some()

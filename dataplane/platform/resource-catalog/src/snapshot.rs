@@ -53,6 +53,10 @@ impl CatalogResource for AnalyticsSnapshot {
     type Entry = EnhancedSnapshot;
     const STORE: &'static str = "snapshots";
 
+    fn is_erased_by_operator(&self) -> bool {
+        true
+    }
+
     fn to_entry(&self, header: Header) -> Result<EnhancedSnapshot, String> {
         Ok(EnhancedSnapshot { name: header.name, resource: self.clone() })
     }

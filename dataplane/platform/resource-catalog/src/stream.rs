@@ -169,6 +169,10 @@ impl CatalogResource for Stream {
         stream.phase = Phase::Deleting;
     }
 
+    fn is_erased_by_operator(&self) -> bool {
+        true
+    }
+
     fn is_hidden(&self) -> bool {
         self.has_owner_resource()
     }

@@ -5,6 +5,7 @@ mod admission;
 mod application;
 pub mod bindings;
 mod bucket_location;
+pub mod deletion;
 pub mod delivery;
 mod hidden_streams;
 pub mod identity;
@@ -26,7 +27,7 @@ pub use application::{
 pub use bucket_location::BucketLocation;
 pub use hidden_streams::{media_stream_spec, source_stream_spec, table_stream_spec};
 pub use manifest::{Manifest, ManifestError, parse_manifests};
-pub use references::{config_map_names, secret_entries, secret_names};
+pub use references::{config_map_names, is_reserved_secret, secret_entries, secret_names};
 pub use topology::{
     Topology, TopologyError, decode_boundaries, encode_boundaries, stream_uid, uid,
 };

@@ -20,6 +20,10 @@ pub const RECOVER_SHARDS: &str = "leat.dev/recover-shards";
 pub const IDENTITY: &str = "leat.dev/identity";
 /// The annotation with a user's [request](crate::identity::VolumeRequest) about the volumes of a new stream.
 pub const RESTORE_VOLUMES: &str = "leat.dev/restore-volumes";
+/// The annotation with which a [deletion](crate::deletion) erases the data at once.
+pub const ERASE: &str = "leat.dev/erase";
+/// The operator's annotation of a deleted resource whose data it keeps: `UID/MILLISECONDS`.
+pub const KEPT: &str = "leat.dev/kept";
 /// The annotation of the Stream of a lease table: its `TableSchema`, as JSON.
 pub const TABLE_SCHEMA: &str = "leat.dev/table-schema";
 

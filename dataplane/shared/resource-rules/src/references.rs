@@ -20,6 +20,16 @@ pub fn secret_names(spec: &impl Serialize) -> BTreeSet<String> {
     secret_entries(spec).into_iter().map(|entry| entry.name).collect()
 }
 
+/// True for the labels of Leat's own Secrets. They contain access keys and the cluster's keys, which must never be sent to a
+/// destination.
+#[must_use]
+pub fn is_reserved_secret(labels: &std::collections::BTreeMap<String, String>) -> bool {
+    labels.contains_key("leat.dev/access-key")
+        || labels
+            .get("app.kubernetes.io/managed-by")
+            .is_some_and(|by| by == crate::names::FIELD_MANAGER)
+}
+
 /// The names of all ConfigMaps in the spec of a resource.
 #[must_use]
 pub fn config_map_names(spec: &impl Serialize) -> BTreeSet<String> {

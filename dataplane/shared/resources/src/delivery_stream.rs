@@ -527,6 +527,10 @@ pub struct DeliveryPod {
     #[serde(default)]
     pub backlog: u64,
 
+    /// The number of records in all shards that are not delivered. Only set during a deletion.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub undelivered: Option<u64>,
+
     /// The age of the oldest record that the pod has read and not delivered, in seconds, at the
     /// time of its last report. 0 when there is none.
     #[serde(default)]

@@ -53,7 +53,7 @@ pub const KINDS: [(&str, BuildDefinition); 8] = [
     ("VideoStream", || with_default_status(VideoStream::crd())),
     ("SignalingChannel", || with_default_status(SignalingChannel::crd())),
     ("LeaseTable", || with_default_status(LeaseTable::crd())),
-    // No operator reconciles a face collection, so nobody must wait for its status.
+    // The operator writes no status for a face collection, so nobody must wait for it.
     ("FaceCollection", FaceCollection::crd),
 ];
 

@@ -131,6 +131,8 @@ pub enum Call {
     PlanRestore(ShardRef),
     /// List the former streams on the pod's volume that had the name of this stream. The shard is ignored.
     ListFormerStreams(ShardRef),
+    /// Upload the last records of a deleted stream whose objects are retained. Unlike `Remove`, this keeps the log.
+    Upload(ShardRef),
     /// Pass a message from the replica on the calling pod to the replica of the same log.
     Deliver {
         from: String,
@@ -198,6 +200,7 @@ mod kind {
     pub(super) const GET_TIME: u8 = 28;
     pub(super) const FOLLOW_STATE: u8 = 29;
     pub(super) const GET_TAIL_BYTES: u8 = 30;
+    pub(super) const UPLOAD: u8 = 31;
 }
 
 const BODY_BYTES: usize = 64 + RequestPart::ENCODED_BYTES_MAX;
@@ -210,6 +213,7 @@ impl Call {
         match self {
             Call::Append { deduplication: Some(_), .. } | Call::GetTime(_) => RECEIPTS_VERSION,
             Call::FollowState(_) => FOLLOW_STATE_VERSION,
+            Call::Upload(_) => crate::UPLOAD_VERSION,
             Call::GetTailBytes { .. } => TAIL_BYTES_VERSION,
             Call::GetLogInfo(_) | Call::Deliver { .. } => REPLICATION_VERSION,
             Call::GetSizes(_) => SIZES_VERSION,
@@ -323,6 +327,7 @@ impl Call {
                 body
             }
             Call::Remove(shard) => of(kind::REMOVE, shard),
+            Call::Upload(shard) => of(kind::UPLOAD, shard),
             Call::GetNodeInfo => frame(kind::GET_NODE_INFO),
             Call::Passed { shard, passed } => {
                 let samples = &passed.samples[..passed.samples.len().min(SAMPLES_MAX)];
@@ -452,6 +457,7 @@ fn decode_body(kind: u8, body: &mut Bytes) -> Option<Call> {
         kind::OPEN => Call::Open(shard),
         kind::CLOSE => Call::Close { shard, at: UnixMillis(get_u64(body)?) },
         kind::REMOVE => Call::Remove(shard),
+        kind::UPLOAD => Call::Upload(shard),
         kind::PASSED => {
             let (bytes, records) = (get_u64(body)?, get_u64(body)?);
             let count = usize::from(get_u16(body)?);

@@ -24,7 +24,7 @@ pub use call::{Call, Deduplication, Read, SAMPLES_MAX};
 pub use reply::{LogInfo, Records, ReplicaInfo, ReplicaState, Reply};
 
 /// The protocol versions that this program supports.
-pub const VERSIONS: RangeInclusive<u16> = 1..=TAIL_BYTES_VERSION;
+pub const VERSIONS: RangeInclusive<u16> = 1..=UPLOAD_VERSION;
 /// The version that added replicated shards. See [`Call::version`] and [`Reply::in_version`].
 pub const REPLICATION_VERSION: u16 = 2;
 /// The version that added [`Call::GetSizes`].
@@ -41,6 +41,8 @@ pub const RECEIPTS_VERSION: u16 = 7;
 const FOLLOW_STATE_VERSION: u16 = 8;
 /// The version that added [`Call::GetTailBytes`].
 const TAIL_BYTES_VERSION: u16 = 9;
+/// The version that added [`Call::Upload`].
+const UPLOAD_VERSION: u16 = 10;
 pub const SOURCE_POSITION_BYTES_MAX: usize = 120 << 10;
 /// The maximum size of a frame: the largest request or reply of the AWS API, and the fields around it.
 pub const FRAME_BYTES_MAX: usize = 40 << 20;

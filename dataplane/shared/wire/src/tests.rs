@@ -90,6 +90,7 @@ fn call() -> impl Strategy<Value = Call> {
         shard().prop_map(Call::Open),
         (shard(), any::<u64>()).prop_map(|(shard, at)| Call::Close { shard, at: UnixMillis(at) }),
         shard().prop_map(Call::Remove),
+        shard().prop_map(Call::Upload),
         Just(Call::GetNodeInfo),
         shard().prop_map(Call::GetLogInfo),
         shard().prop_map(Call::GetSizes),

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use analytics_runner::{
-    Applications, ReferenceTables, ReportedProgress, RunningApplications, StateBuckets,
+    AppFiles, Applications, ReferenceTables, ReportedProgress, RunningApplications, StateBuckets,
     StateMemory, TableData, list_snapshots,
 };
 use bytes::Bytes;
@@ -18,12 +18,14 @@ use catalog_kube::{Cached, HiddenStreams, ResourceCache};
 use connectors::Stores;
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::Api;
+use model::{Clock, SystemClock};
 use resource_catalog::Application;
 use resource_rules::identity::Identified;
-use resource_rules::names;
+use resource_rules::{deletion, names};
 use resources::AnalyticsApp;
 use resources::analytics_app::{AppProgress, ReferenceDataSource};
 use serde_json::{Value, json};
+use tokio::task::block_in_place;
 
 use super::{Pod, Worker, entries, shortened};
 use crate::args::DeliveryArgs;
@@ -50,7 +52,15 @@ pub(crate) async fn run(args: DeliveryArgs) -> anyhow::Result<()> {
     };
     let key_file = Path::new(&config.tls_dir).join(node_config::STATE_KEYS_FILE);
     let mut pod = Pod::start(args, config).await?;
-    let (deliveries, cache) = (pod.watch().await?, pod.watch().await?);
+    let (deliveries, directory) = (pod.watch().await?, pod.data_dir.join("analytics"));
+    let on_removal = Box::new(keep_files(directory.clone()));
+    let cache = ResourceCache::start_with(
+        pod.client.clone(),
+        Some(pod.namespace()),
+        Some(&pod.data_dir),
+        on_removal,
+    )
+    .await?;
     let sources: Arc<dyn Catalog> =
         Arc::new(HiddenStreams::of_deliveries(&pod.streams, &deliveries, pod.namespace()));
     let reports = Reports { cache: Arc::clone(&cache), namespace: pod.namespace().to_owned() };
@@ -76,14 +86,24 @@ pub(crate) async fn run(args: DeliveryArgs) -> anyhow::Result<()> {
         region: pod.context.region.clone(),
         account: pod.context.account.clone(),
     };
-    let (directory, memory) =
-        (pod.data_dir.join("analytics"), StateMemory::Shared(available_bytes() / 2));
+    let memory = StateMemory::Shared(available_bytes() / 2);
     let worker = SqlApplications {
         running: Applications::new(context, memory, &directory, RunningApplications::default()),
         directory,
         reports,
     };
     pod.run(&cache, worker).await
+}
+
+/// Marks the files of a deleted application that has a way back.
+fn keep_files(directory: PathBuf) -> impl Fn(&AnalyticsApp) {
+    move |app| {
+        if let Some((id, until)) = app.first_id().zip(deletion::kept_until(&app.metadata))
+            && let Err(error) = AppFiles::new(&directory, id).keep_until(until)
+        {
+            tracing::error!(application = app.application_name(), %error, "keeping the state of a deleted application failed");
+        }
+    }
 }
 
 struct SqlApplications {
@@ -105,6 +125,12 @@ impl Worker for SqlApplications {
 
     async fn reconcile(&mut self, assigned: &[Cached<AnalyticsApp>]) {
         self.running.reconcile(&entries(assigned), |it| self.reports.last(it)).await;
+        let is_restored =
+            |id| assigned.iter().any(|it| it.value.uid.0 == id && !it.value.is_deleting);
+        let remove = || AppFiles::remove_expired(&self.directory, is_restored, SystemClock.now());
+        if let Err(error) = block_in_place(remove) {
+            tracing::warn!(%error, "removing the files of a deleted application failed");
+        }
     }
 
     fn progress(&self, pod: &str, assigned: &Cached<AnalyticsApp>) -> Option<AppProgress> {

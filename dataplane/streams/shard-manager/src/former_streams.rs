@@ -31,6 +31,16 @@ pub fn keep_former_stream(directory: &Path, resource: &Stream) -> io::Result<()>
     crashsafe::write_file(&directory.join(FILE), &serde_json::to_vec(resource)?)
 }
 
+/// Removes the resource from the directory of a stream that has no logs.
+pub(crate) fn forget(directory: &Path) -> io::Result<()> {
+    let file = directory.join(FILE);
+    if file.exists() && logs(directory)?.is_empty() {
+        crashsafe::remove_file(&file)
+    } else {
+        Ok(())
+    }
+}
+
 /// The former streams with this resource name, and the shards that have logs.
 pub(crate) fn list(directory: &Path, name: &str) -> io::Result<Vec<(Stream, BTreeSet<u32>)>> {
     let mut streams = Vec::new();
@@ -57,7 +67,8 @@ pub(crate) fn logs(directory: &Path) -> io::Result<BTreeSet<u32>> {
     for entry in unless_missing(directory.read_dir())?.into_iter().flatten() {
         let entry = entry?;
         if let Some(shard) = entry.file_name().to_str().and_then(|name| name.parse().ok())
-            && entry.path().read_dir()?.next().is_some()
+            && unless_missing(entry.path().read_dir())?
+                .is_some_and(|mut files| files.next().is_some())
         {
             shards.insert(shard);
         }

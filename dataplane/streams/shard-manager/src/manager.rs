@@ -219,6 +219,11 @@ impl ShardManager {
         }
     }
 
+    /// Removes the resource of a former stream, once its last log here is gone.
+    pub(crate) fn forget_former_stream(&self, stream: StreamUid) -> io::Result<()> {
+        former_streams::forget(&stream_directory(&self.directory, stream))
+    }
+
     /// The streams with this resource name that have left logs here.
     pub(crate) fn former_streams(&self, name: &str) -> anyhow::Result<Vec<FormerStream>> {
         let describe = |(resource, logs): (resources::Stream, _)| {

@@ -444,21 +444,29 @@ impl Host for Node {
         })
     }
 
+    fn upload(&self, shard: ShardRef) -> Pending<'_, Result<(), Refusal>> {
+        let node = self.clone();
+        run_to_completion(async move {
+            let Some(deleted) = node.stream_of(shard) else { return Ok(()) };
+            let uploaded = node.manager().upload_before_deletion(&deleted, &[shard.shard]).await;
+            uploaded
+                .inspect_err(|error| tracing::warn!(stream = %deleted.name, "{error:#}"))
+                .map_err(failed)
+        })
+    }
+
     fn remove(&self, shard: ShardRef) -> Pending<'_, Result<(), Refusal>> {
         let node = self.clone();
         run_to_completion(async move {
             let (stream, shards) = (StreamUid(shard.stream), [shard.shard]);
-            if let Some(deleted) = node.stream_of(shard) {
-                let uploaded = node.manager().upload_before_deletion(&deleted, &shards).await;
-                uploaded
-                    .inspect_err(|error| tracing::warn!(stream = %deleted.name, "{error:#}"))
-                    .map_err(failed)?;
-            }
+            node.upload(shard).await?;
             let guard = node.0.opening.lock().await;
             node.0.removed.lock().await.insert(stream);
             drop(guard);
             let removed = node.manager().remove(stream, &shards).await;
-            removed.map_err(|error| Refusal::Failed(error.to_string()))?;
+            removed
+                .and_then(|()| node.manager().forget_former_stream(stream))
+                .map_err(|error| Refusal::Failed(error.to_string()))?;
             node.delete_objects(shard).await
         })
     }

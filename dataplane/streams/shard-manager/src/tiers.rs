@@ -255,11 +255,7 @@ impl Tiers {
             deletions.remove(&stream.uid);
             return true;
         };
-        let in_bucket = stream.origins.iter().filter(|origin| 0 < origin.next_shard);
-        let origins =
-            self.folders(stream).map(|all| in_bucket.map(|it| all.of(&it.folder)).collect());
-        let (origins, retention) =
-            (origins.unwrap_or_default(), (!is_deleted).then(|| retention(stream)));
+        let (origins, retention) = (self.origins(stream), (!is_deleted).then(|| retention(stream)));
         let former = FormerShards { stream: stream.uid, folder, origins, kept, next_id, retention };
         if let Some(running) = deletions.get(&stream.uid).filter(|it| it.goal == former) {
             return running.task.is_finished();
@@ -268,6 +264,28 @@ impl Tiers {
         let task = tokio::spawn(async move { deleted.delete_with_retries(&*clock).await });
         deletions.insert(stream.uid, Task { goal: former, task });
         false
+    }
+
+    /// Deletes the objects of a stream that no longer exists. It needs no shards, and retries until it succeeds.
+    pub async fn erase(&self, stream: &Stream) {
+        let Some((_, folder)) = self.resolve(stream) else { return };
+        let (origins, kept) = (self.origins(stream), BTreeSet::new());
+        let all = FormerShards {
+            stream: stream.uid,
+            folder,
+            origins,
+            kept,
+            next_id: u32::MAX,
+            retention: None,
+        };
+        all.delete_with_retries(&*self.clock).await;
+    }
+
+    /// The folders of the earlier streams whose objects this one reads.
+    fn origins(&self, stream: &Stream) -> Vec<Folder> {
+        let Some(all) = self.folders(stream) else { return Vec::new() };
+        let in_bucket = stream.origins.iter().filter(|origin| 0 < origin.next_shard);
+        in_bucket.map(|it| all.of(&it.folder)).collect()
     }
 
     /// Forgets a stream that no longer exists.

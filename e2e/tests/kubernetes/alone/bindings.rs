@@ -136,6 +136,7 @@ async fn the_default_bucket_of_the_chart_serves_existing_streams_and_warm_storag
     run(&["check"]);
     assert!(!fixture.metrics("all-pool-0").unwrap().contains("leat_tier_downloaded_bytes_total 0"));
     fixture.kubectl(&["delete", "stream/clicks", "--timeout=200s"]);
+    fixture.deleted("erase", &[]).unwrap();
     let is_root_of_views = |key: &String| key.contains("/views-") && key.ends_with(".root");
     let keys = s3.keys("lake").unwrap();
     assert!(keys.iter().all(is_root_of_views), "{keys:?}");
@@ -145,7 +146,7 @@ async fn the_default_bucket_of_the_chart_serves_existing_streams_and_warm_storag
     let has_copy = || anyhow::Ok(e2e::roots::has_table(&s3.keys("lake")?, "leases", 0));
     fixture.namespace.apply(table).unwrap();
     wait("the copy of the table", READY_MAX, || Ok(has_copy()?.then_some(()))).unwrap();
-    fixture.kubectl(&["delete", "leasetable/leases"]);
+    fixture.erase("leasetable/leases");
     wait("the deletion of the copy", READY_MAX, || Ok((!has_copy()?).then_some(()))).unwrap();
 
     let video = "{apiVersion: leat.dev/v1alpha1, kind: VideoStream, metadata: {name: archive}, spec: {pool: all, \

@@ -34,15 +34,15 @@ fn directory_of(fixture: &Fixture, claim: &str) -> anyhow::Result<PathBuf> {
 }
 
 impl Fixture {
-    /// Deletes the namespace with its volumes, and creates an empty one.
-    pub(super) fn replace_namespace(&self) {
+    /// Deletes the namespace, and creates an empty one.
+    pub(crate) fn replace_namespace(&self) {
         let (cluster, name) = (&installed().cluster, self.namespace.name());
         cluster.kubectl(&["delete", "namespace", name, "--timeout=300s"]).unwrap();
         cluster.kubectl(&["create", "namespace", name]).unwrap();
     }
 
     /// Runs a client until it succeeds, because gateways may not know the access key yet. Returns its output.
-    pub(super) fn run_client(&self, program: &Path, arguments: &[&str]) -> String {
+    pub(crate) fn run_client(&self, program: &Path, arguments: &[&str]) -> String {
         let mut command = Command::new(program);
         command.args(arguments).envs(e2e::endpoint_variables(&installed().endpoint));
         command

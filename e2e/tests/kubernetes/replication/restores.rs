@@ -42,13 +42,17 @@ async fn put(fixture: &Fixture, text: &str) {
     put.data(Blob::new(text)).send().await.unwrap();
 }
 
-fn wait_for_all(fixture: &Fixture) {
+pub(crate) fn wait_for_all(fixture: &Fixture) {
     let kinds = "streams,videostreams,leasetables,aapp,dstream";
     fixture.kubectl(&["wait", "--for=condition=Ready", kinds, "--all", "--timeout=120s"]);
 }
 
 /// Waits until the distinct records of a stream fulfil a condition.
-async fn wait_for_rows(fixture: &Fixture, stream: &str, holds: impl Fn(&BTreeSet<&str>) -> bool) {
+pub(crate) async fn wait_for_rows(
+    fixture: &Fixture,
+    stream: &str,
+    holds: impl Fn(&BTreeSet<&str>) -> bool,
+) {
     let deadline = Instant::now() + READY_MAX;
     loop {
         let rows = read_all(&fixture.client, stream).await;
@@ -60,7 +64,7 @@ async fn wait_for_rows(fixture: &Fixture, stream: &str, holds: impl Fn(&BTreeSet
     }
 }
 
-fn start_camera(fixture: &Fixture, directory: &tempfile::TempDir) -> VideoProducer {
+pub(crate) fn start_camera(fixture: &Fixture, directory: &tempfile::TempDir) -> VideoProducer {
     let (endpoint, key) = (&installed().endpoint, (&*fixture.key.id, &*fixture.key.secret));
     let address = endpoint.trim_start_matches("http://").trim_end_matches(":4567");
     let camera = VideoProducer::start(

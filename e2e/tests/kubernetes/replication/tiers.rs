@@ -70,7 +70,7 @@ async fn a_stream_holds_20_times_its_volumes_through_a_wiped_volume_and_an_outag
 
     drop(small);
     assert!(!site.s3.keys("lake").unwrap().is_empty());
-    site.fixture.kubectl(&["delete", CLICKS, "--timeout=200s"]);
+    site.fixture.erase(CLICKS);
     wait("an empty bucket", READY_MAX, || Ok(site.s3.keys("lake")?.is_empty().then_some(())))
         .unwrap();
 }

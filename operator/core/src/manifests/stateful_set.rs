@@ -74,7 +74,7 @@ pub(super) fn stateful_set(set: &NodeSet, settings: &Settings) -> StatefulSet {
     }
 }
 
-fn pod_metadata(set: &NodeSet, settings: &Settings) -> ObjectMeta {
+pub(super) fn pod_metadata(set: &NodeSet, settings: &Settings) -> ObjectMeta {
     let mut labels = settings.bindings_of(set).pod_labels;
     labels.extend(set.settings.labels.clone().unwrap_or_default());
     labels.extend(labels::labels(set.role, &set.name));
@@ -109,7 +109,7 @@ fn volume_claim(set: &NodeSet) -> PersistentVolumeClaim {
     }
 }
 
-fn pod(set: &NodeSet, settings: &Settings) -> PodSpec {
+pub(super) fn pod(set: &NodeSet, settings: &Settings) -> PodSpec {
     let placed = placed_pod(&set.settings, settings, labels::selector(set.role, &set.name), USER);
     PodSpec {
         service_account_name: Some(set.name.clone()),

@@ -100,7 +100,11 @@ pub(super) fn advice(stream: &Stream, topology: &Topology, shards: &[ShardId]) -
     let annotate = |annotation| command(stream, annotation, shards);
     let give_up = "Restore the volume. If it is permanently lost, accept the loss of its records";
     if stream.has_fixed_shards() {
-        format!("{give_up}: kubectl delete {}", kubectl_arguments(stream))
+        let stream = kubectl_arguments(stream);
+        format!(
+            "{give_up}: kubectl annotate {stream} {}=true && kubectl delete {stream}",
+            names::ERASE
+        )
     } else if shards.iter().all(|shard| topology.wanted_pods(*shard).len() == 1) {
         format!("{give_up}, except those in a bucket: {}", annotate(names::ABANDON_SHARDS))
     } else {

@@ -131,7 +131,7 @@ impl<'a> Plan<'a> {
         observed: &Observed,
         now: UnixMillis,
     ) {
-        if volume_restore::needs_all_volumes(stream, observed, now) {
+        if observed.has_kept_logs || volume_restore::needs_all_volumes(stream, observed, now) {
             self.pods_min = observed.claims.pods;
         }
         if self.topology.pods.is_empty() {
@@ -489,6 +489,7 @@ pub(super) fn continue_reshard(
             replicas::can_open(topology, *shard, observed).then_some((*shard, LogState::Open))
         }
         PodReply::Removed
+        | PodReply::Uploaded
         | PodReply::RestorePlan(_)
         | PodReply::FormerStreams(_)
         | PodReply::Failed(_) => None,

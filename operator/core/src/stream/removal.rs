@@ -5,22 +5,25 @@
 //!  other streams stay in the pool        the stream's logs on its pods ─────────────────────────► finalizer
 //! ```
 //!
-//! Before either, the pods delete or complete the objects of tiered storage, because only they have the credentials. With `--cascade=orphan`, only the finalizer is removed.
+//! A stream with a [way back](crate::deleted) leaves its logs and its objects: the volumes outlive their claims, and a pool keeps its
+//! claims. Otherwise, the pods first delete or complete the objects of tiered storage, because only they have the credentials. With `--cascade=orphan`, only the finalizer is removed.
 //!
 //! The order matters, because a deleted claim exists until the last pod that uses it is gone. If a
 //! new stream took over the StatefulSet too early, its pods would write to volumes that are about
 //! to disappear.
 
 use model::{Shard, ShardId, ShardState, UnixMillis};
+use resource_rules::deletion::kept_until;
 use resource_rules::tiered_storage::TierSettings;
 use resource_rules::{Topology, names};
 use resources::conditions::{ConditionState, reasons, types};
 use resources::{DeletionPolicy, Stream, StreamStatus};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::{
     Decision, Finalizer, Observed, PodReply, RETRY_PAUSE, ShardAction, ShardRequest, finish_status,
 };
+use crate::deleted::needs_way_back;
 use crate::manifests::Settings;
 use crate::pod_owners::{is_orphaning, is_owned_by};
 
@@ -57,10 +60,15 @@ pub(super) fn delete(
     settings: &Settings,
     now: UnixMillis,
 ) -> Decision {
+    if needs_way_back(&json!(stream), settings) && !is_orphaned(stream, observed) {
+        return Decision { status, keeps: true, ..Decision::default() };
+    }
     let objects =
         topology.as_ref().and_then(|it| remaining_objects(stream, it, observed, settings));
-    let remaining =
-        objects.map_or_else(|| remaining_work(stream, topology, observed), RemainingWork::Objects);
+    let remaining = objects.map_or_else(
+        || remaining_work(stream, topology, observed, settings),
+        RemainingWork::Objects,
+    );
     status.phase = Some("DELETING".to_owned());
     let message = match &remaining {
         RemainingWork::Wait(objects) => format!("waiting for the deletion of {objects}"),
@@ -106,35 +114,37 @@ fn remaining_objects(
     // Retained volumes keep their logs, which a request would remove. Their pods upload when they stop.
     let retains_volumes = stream.spec.storage.as_ref().and_then(|it| it.deletion_policy)
         == Some(DeletionPolicy::Retain);
-    let is_final = retains_volumes || tier.retains_objects && tier.upload_interval.is_none();
-    if is_final || !has_pods || !had_records || is_orphaned(stream, observed) {
+    let is_kept = kept_until(&stream.metadata).is_some();
+    let is_final = retains_volumes
+        || if tier.retains_objects { tier.upload_interval.is_none() } else { is_kept };
+    if is_final || !has_pods || !had_records || is_released(stream, observed) {
         return None;
     }
-    // Each pod deletes all objects of the stream, after it has stopped its uploads.
+    let (action, done) = match is_kept {
+        true => (ShardAction::Upload, PodReply::Uploaded),
+        // Each pod deletes all objects of the stream, after it has stopped its uploads.
+        false => (ShardAction::Remove, PodReply::Removed),
+    };
     let request = |shard: &ShardId| {
         let pods = observed.ready_pods(topology, *shard);
-        (!pods.is_empty()).then_some(ShardRequest {
-            pods,
-            shard: *shard,
-            action: ShardAction::Remove,
-        })
+        (!pods.is_empty()).then_some(ShardRequest { pods, shard: *shard, action })
     };
     let requests: Vec<_> = topology.pods.keys().filter_map(request).collect();
-    let is_removed =
-        |it: &ShardRequest| observed.replies.get(&it.shard) == Some(&PodReply::Removed);
+    let is_done = |it: &ShardRequest| observed.replies.get(&it.shard) == Some(&done);
     // But only the pods of a shard can upload its records.
     let lacks_pod = |it: &Shard| it.state != ShardState::Pending && request(&it.id).is_none();
     let waits = requests.is_empty()
         || tier.retains_objects && topology.shards.shards().iter().any(lacks_pod);
-    (waits || !requests.iter().all(is_removed)).then_some(requests)
+    (waits || !requests.iter().all(is_done)).then_some(requests)
 }
 
 fn remaining_work(
     stream: &Stream,
     topology: Option<Topology>,
     observed: &Observed,
+    settings: &Settings,
 ) -> RemainingWork {
-    if is_orphaned(stream, observed) {
+    if is_released(stream, observed) {
         return RemainingWork::Nothing;
     }
     let storage = stream.spec.storage.as_ref();
@@ -143,13 +153,20 @@ fn remaining_work(
     // send requests to.
     let is_staying = |other: &Stream| other.metadata.deletion_timestamp.is_none();
     let has_neighbours = observed.neighbours.iter().any(is_staying) || observed.is_partial;
+    let is_kept = |it: &Stream| kept_until(&it.metadata).is_some();
+    let will_be_kept = |it: &Stream| is_kept(it) || needs_way_back(&json!(it), settings);
+    // The volumes of a pool stay while they have the logs of another stream, even a deleted one.
+    let is_shared = stream.spec.pool.is_some()
+        && (has_neighbours
+            || observed.has_kept_logs
+            || observed.neighbours.iter().any(will_be_kept));
     let name = names::stateful_set(stream);
     match observed.children.get("StatefulSet") {
         Some(set) if is_being_deleted(set) => {
             RemainingWork::Wait(format!("StatefulSet {name} and its pods"))
         }
-        Some(_) if stream.spec.pool.is_some() && has_neighbours => {
-            let Some(topology) = topology.filter(|_| !retains) else {
+        Some(_) if is_shared && (has_neighbours || !is_kept(stream)) => {
+            let Some(topology) = topology.filter(|_| !retains && !is_kept(stream)) else {
                 return RemainingWork::Nothing;
             };
             let has_log = |shard: &ShardId| observed.replies.get(shard) != Some(&PodReply::Removed);
@@ -169,8 +186,9 @@ fn remaining_work(
             let uid = set["metadata"]["uid"].as_str().map(str::to_owned);
             RemainingWork::Removal(Removal::StatefulSet { name, uid })
         }
-        // When the pool's set is created again, its pods delete logs that belong to no stream.
-        None if retains || has_neighbours && stream.spec.pool.is_some() => RemainingWork::Nothing,
+        None if retains || is_shared || stream.spec.pool.is_some() && is_kept(stream) => {
+            RemainingWork::Nothing
+        }
         None if observed.claims.deleting < observed.claims.all => {
             RemainingWork::Removal(Removal::VolumeClaims(name))
         }
@@ -182,7 +200,14 @@ fn remaining_work(
 }
 
 /// True if the stream is deleted without its objects. Kubernetes may have finished its part before the operator looks.
+///
+/// A deletion in the foreground releases the objects of a pool in the same way, so a stream in a pool never counts as orphaned.
 fn is_orphaned(stream: &Stream, observed: &Observed) -> bool {
+    stream.spec.pool.is_none() && is_released(stream, observed)
+}
+
+/// True if the stream no longer owns its objects.
+fn is_released(stream: &Stream, observed: &Observed) -> bool {
     let is_released = |child: &Value| !is_owned_by(child, &stream.metadata);
     let (set, mut others) = (observed.children.get("StatefulSet"), observed.children.values());
     is_orphaning(&stream.metadata) || set.or_else(|| others.next()).is_some_and(is_released)

@@ -39,6 +39,8 @@ pub enum ShardAction {
     Close,
     /// Delete the log of the shard.
     Remove,
+    /// Upload the last records of a deleted stream, and keep the log.
+    Upload,
     /// Read the roots in the bucket, to find the shards that replace this pending one.
     PlanRestore,
     /// List the former streams on the volume. All pods have to answer.
@@ -60,6 +62,8 @@ pub enum PodReply {
     },
     /// All logs of the shard are deleted.
     Removed,
+    /// The bucket has all records of the shard.
+    Uploaded,
     /// The shards, origins and boundaries with which the stream is restored.
     RestorePlan(Box<StreamStatus>),
     FormerStreams(FormerStreams),
@@ -80,6 +84,7 @@ impl ShardRequest {
             ShardAction::PlanRestore => vec![Call::PlanRestore(shard)],
             ShardAction::ListFormerStreams => vec![Call::ListFormerStreams(shard)],
             ShardAction::Remove => vec![Call::Remove(shard)],
+            ShardAction::Upload => vec![Call::Upload(shard)],
         }
     }
 
@@ -90,6 +95,7 @@ impl ShardRequest {
         let reply = match self.action {
             ShardAction::Open => are_done.then_some(PodReply::Opened),
             ShardAction::Remove => are_done.then_some(PodReply::Removed),
+            ShardAction::Upload => are_done.then_some(PodReply::Uploaded),
             ShardAction::PlanRestore => answers.iter().find_map(|answer| match answer {
                 Ok(Reply::RestorePlan(plan)) => {
                     serde_json::from_slice(plan).ok().map(PodReply::RestorePlan)

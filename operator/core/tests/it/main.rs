@@ -6,6 +6,7 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
+mod deletion;
 mod kinds;
 mod outages;
 mod recovery;
@@ -53,6 +54,7 @@ struct Cluster {
     children: BTreeMap<&'static str, Value>,
     replies: BTreeMap<ShardId, PodReply>,
     neighbours: Vec<Stream>,
+    has_kept_logs: bool,
     namesake: Option<String>,
     loads: BTreeMap<ShardId, ShardLoad>,
     now: UnixMillis,
@@ -108,6 +110,7 @@ impl Cluster {
             requested: Vec::new(),
             is_gone: false,
             former: BTreeMap::new(),
+            has_kept_logs: false,
         }
     }
 
@@ -129,6 +132,7 @@ impl Cluster {
             claims: self.claims,
             neighbours: self.neighbours.clone(),
             is_partial: false,
+            has_kept_logs: self.has_kept_logs,
             namesake: self.namesake.clone(),
             replies: self.replies.clone(),
             loads: self.loads.clone(),
@@ -176,6 +180,7 @@ impl Cluster {
                 ShardAction::Open => PodReply::Opened,
                 ShardAction::Close => PodReply::Closed { end: self.ends, at: self.now },
                 ShardAction::Remove => PodReply::Removed,
+                ShardAction::Upload => PodReply::Uploaded,
                 ShardAction::PlanRestore => PodReply::Failed("there is no bucket".into()),
                 ShardAction::ListFormerStreams => self.list_former_streams(request),
                 ShardAction::Inspect | ShardAction::OpenAndInspect => self.inspect(request),

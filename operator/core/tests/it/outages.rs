@@ -128,7 +128,11 @@ fn the_storage_of_a_video_stream_is_deleted_instead() {
     cluster.abandon("0,1");
     cluster.settle();
     assert_eq!(cluster.lineage(), [(0, None), (1, None)]);
-    assert!(cluster.condition("Ready").ends_with("kubectl delete stream clicks -n shop"));
+    assert!(
+        cluster
+            .condition("Ready")
+            .ends_with("leat.dev/erase=true && kubectl delete stream clicks -n shop")
+    );
 }
 
 #[test]

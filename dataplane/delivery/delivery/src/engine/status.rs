@@ -1,6 +1,7 @@
 //! The state of running deliveries, for metrics, resource conditions and logs.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
@@ -46,6 +47,7 @@ pub struct Status {
     check: Mutex<CheckState>,
     mirror_failure: Mutex<Option<DeliveryFailure>>,
     copies: OnceLock<Arc<Status>>,
+    is_draining: AtomicBool,
     /// Notified when a shard gets an [oldest](Self::oldest) record.
     pub(crate) records_held: Arc<Notify>,
 }
@@ -133,6 +135,16 @@ impl Status {
             shard.progress().commit_end.0.saturating_sub(next.0)
         };
         self.all().filter_map(|state| state.position).map(unread).sum()
+    }
+
+    /// Lets each window end as soon as its shard has no more records.
+    pub fn drain(&self) {
+        self.is_draining.store(true, Ordering::Relaxed);
+        self.copies.get().inspect(|copies| copies.drain());
+    }
+
+    pub(crate) fn is_draining(&self) -> bool {
+        self.is_draining.load(Ordering::Relaxed)
     }
 
     /// The number of shards that this process reads.

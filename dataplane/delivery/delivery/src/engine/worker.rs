@@ -221,7 +221,8 @@ impl Worker {
                 window.add_records(records).await?;
             }
             window.call_if_due().await?;
-            let is_late = until.deadline.is_some_and(|deadline| deadline <= Instant::now());
+            let is_drained = is_empty && self.pipeline.status.is_draining();
+            let is_late = until.deadline.is_some_and(|it| is_drained || it <= Instant::now());
             if until.fixed.is_none() && (is_late || window.is_over()) {
                 return Ok(None);
             }

@@ -48,6 +48,11 @@ pub trait Host: Send + Sync + 'static {
         Box::pin(async { Err(Refusal::NotHere) })
     }
 
+    /// See [`Call::Upload`].
+    fn upload(&self, _: ShardRef) -> Pending<'_, Result<(), Refusal>> {
+        Box::pin(async { Err(Refusal::NotHere) })
+    }
+
     fn is_io_uring_refused(&self) -> bool;
 
     /// Counts the traffic that a gateway has forwarded to a shard.
@@ -237,6 +242,7 @@ async fn execute(
             | Call::ListFormerStreams(_)
             | Call::Close { .. }
             | Call::Remove(_)
+            | Call::Upload(_)
             | Call::ForgetConsumer { .. }
             | Call::Passed { .. }
             | Call::Load { .. }
@@ -275,6 +281,7 @@ async fn execute(
             Err(refusal) => refused(refusal),
         },
         Call::Remove(shard) => done(host.remove(shard).await),
+        Call::Upload(shard) => done(host.upload(shard).await),
         Call::Read(read) => match with(read.shard) {
             Err(refusal) => refused(refusal),
             Ok(handle) => read_records(&options.reply_memory, client, &handle, &read).await,

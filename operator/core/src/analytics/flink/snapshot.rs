@@ -10,7 +10,7 @@
 use std::time::Duration;
 
 use model::UnixMillis;
-use resource_rules::{names, pending_restore, validate_analytics_snapshot};
+use resource_rules::{deletion, names, pending_restore, validate_analytics_snapshot};
 use resources::analytics_app::{
     AppState, ApplicationStatus, FlinkRun, FlinkStatus, PendingSnapshot, Runtime,
 };
@@ -324,6 +324,9 @@ impl Decider<'_> {
 
     fn delete(&mut self) -> SnapshotStep {
         let Some(directory) = self.status.directory.clone() else { return SnapshotStep::Release };
+        if deletion::kept_until(&self.snapshot.metadata).is_some() {
+            return SnapshotStep::Release;
+        }
         if let Some(why) = self.reason_to_keep() {
             return self.wait(why, LOOK_PAUSE);
         }

@@ -1,0 +1,134 @@
+//! Deletes the objects of a stream that is gone, by a Job: only the data plane knows the layout of buckets and their protocols.
+
+use std::collections::BTreeMap;
+
+use k8s_openapi::ByteString;
+use k8s_openapi::api::batch::v1::{Job, JobCondition};
+use k8s_openapi::api::core::v1::{Secret, ServiceAccount};
+use kube::api::{Api, DeleteParams, ObjectMeta};
+use kube::{Resource, ResourceExt};
+use node_config::{BOUND_SECRETS_FILE, ERASED_STREAM_FILE, OWN_SECRETS_FILE};
+use operator_core::deleted::Deleted;
+use operator_core::manifests::{erase_job, erase_job_account, secret_name};
+use resource_rules::{BucketLocation, secret_entries};
+use resources::{Stream, StreamStatus};
+use serde_json::{Value, json};
+
+use super::shared::ControllerParts;
+use super::volume_claim::is_ending;
+use super::workload::bound_secrets;
+use crate::execute::post_params;
+use crate::trash::unless_it_exists;
+
+/// Returns the reason to wait, or `None` when the Job has ended. With `is_last_step`, that Job is deleted.
+pub(super) async fn run(
+    parts: &ControllerParts,
+    deleted: &Deleted,
+    stream: &Stream,
+    is_last_step: bool,
+) -> kube::Result<Option<String>> {
+    let (client, settings, name) =
+        (&parts.client, &parts.settings, format!("erase-{}", deleted.id()));
+    let give_up = |why: String| {
+        let folder = format!("{}-{}", stream.stream_name(), deleted.id());
+        tracing::error!(
+            namespace = deleted.namespace,
+            "the objects of a deleted Stream stay, so delete its folder {folder}: {why}"
+        );
+    };
+    let jobs = |namespace: &str| Api::<Job>::namespaced(client.clone(), namespace);
+    // The namespace may have come back since the Job was created.
+    let is_in_own = jobs(&settings.namespace).get_metadata_opt(&name).await?.is_some()
+        || is_ending(parts, &deleted.namespace).await?;
+    let namespace = if is_in_own { &settings.namespace } else { &deleted.namespace };
+    let job = jobs(namespace).get_opt(&name).await?;
+    if let Some(end) = job.as_ref().and_then(end_of) {
+        if is_last_step {
+            if end.type_ == "Failed" {
+                give_up(end.message.clone().unwrap_or_default());
+            }
+            jobs(namespace).delete(&name, &DeleteParams::background()).await?;
+        }
+        return Ok(None);
+    }
+    let waits = Ok(Some(format!("deleting the objects: kubectl logs -n {namespace} job/{name}")));
+    let secrets: Api<Secret> = Api::namespaced(client.clone(), namespace);
+    if job.is_some() && secrets.get_metadata_opt(&secret_name(&name)).await?.is_some() {
+        return waits;
+    }
+    let own = match own_secrets(parts, stream).await? {
+        Ok(own) => own,
+        Err(why) => {
+            give_up(why);
+            return Ok(None);
+        }
+    };
+    let job = match job {
+        Some(job) => job,
+        None => {
+            jobs(namespace)
+                .create(&post_params(), &erase_job(stream, &name, namespace, settings))
+                .await?
+        }
+    };
+    let mut account = erase_job_account(stream, &name, namespace, settings);
+    account.owner_references_mut().extend(job.owner_ref(&()));
+    unless_it_exists(
+        Api::<ServiceAccount>::namespaced(client.clone(), namespace)
+            .create(&post_params(), &account)
+            .await,
+    )?;
+    // The shards could be too large for a Secret.
+    let origins = stream.status.iter().flat_map(|it| it.origins.clone()).collect();
+    let stream = Stream {
+        status: Some(StreamStatus { origins, ..StreamStatus::default() }),
+        ..stream.clone()
+    };
+    let text = |json: Value| ByteString(json.to_string().into_bytes());
+    let files = [
+        (ERASED_STREAM_FILE, text(json!(stream))),
+        (OWN_SECRETS_FILE, text(own)),
+        (BOUND_SECRETS_FILE, bound_secrets(parts, &deleted.namespace).await?),
+    ];
+    let secret = Secret {
+        metadata: ObjectMeta {
+            name: Some(secret_name(&name)),
+            annotations: None,
+            ..account.metadata
+        },
+        data: Some(files.map(|(name, content)| (name.to_owned(), content)).into()),
+        ..Secret::default()
+    };
+    unless_it_exists(secrets.create(&post_params(), &secret).await)?;
+    waits
+}
+
+fn end_of(job: &Job) -> Option<&JobCondition> {
+    let mut conditions = job.status.as_ref()?.conditions.iter().flatten();
+    conditions.find(|it| it.status == "True" && matches!(&*it.type_, "Complete" | "Failed"))
+}
+
+/// The entries of the Secrets in the stream's namespace that its bucket needs, or the one that is missing.
+async fn own_secrets(
+    parts: &ControllerParts,
+    stream: &Stream,
+) -> kube::Result<Result<Value, String>> {
+    let (settings, namespace) = (&parts.settings, stream.namespace().unwrap_or_default());
+    let mut tiers = stream.spec.tiered_storage.iter().chain(&settings.tiered_storage);
+    let tier = tiers.find(|it| BucketLocation::of(it.bucket_fields()).is_some());
+    let secrets: Api<Secret> = Api::namespaced(parts.client.clone(), &namespace);
+    let mut all = BTreeMap::<String, BTreeMap<String, ByteString>>::new();
+    for entry in secret_entries(&tier) {
+        // The pods of the stream could not read these either.
+        let is_reserved = |it: &Secret| {
+            resource_rules::is_reserved_secret(it.labels())
+                || namespace == settings.namespace && settings.bindings.uses_secret(&entry.name)
+        };
+        let secret = secrets.get_opt(&entry.name).await?.filter(|it| !is_reserved(it));
+        let Some(value) = secret.and_then(|it| it.data?.remove(&entry.key)) else {
+            return Ok(Err(format!("there is no entry {} in Secret {}", entry.key, entry.name)));
+        };
+        all.entry(entry.name).or_default().insert(entry.key, value);
+    }
+    Ok(Ok(json!(all)))
+}
