@@ -4286,6 +4286,12 @@ spec:
                       format: uint32
                       minimum: 0.0
                       type: integer
+                    undelivered:
+                      description: The number of records in all shards that are not delivered. Only set during a deletion.
+                      format: uint64
+                      minimum: 0.0
+                      nullable: true
+                      type: integer
                   required:
                   - pod
                   type: object

@@ -362,7 +362,8 @@ spec:
                     type: string
                   deletionPolicy:
                     description: |-
-                      What happens to the records when the stream is deleted. Delete: they are deleted. Retain: volumes
+                      What happens to the records when the stream is deleted. Delete: they are deleted, after
+                      the installation's keepDeletedHours if Kubernetes deletes the stream. Retain: volumes
                       stay until their PersistentVolumeClaims are deleted, and objects until you delete them. Delete
                       when not set.
                     enum:
@@ -479,7 +480,8 @@ spec:
                       rule: '!has(self.accountKeyRef) || !has(self.sasTokenRef)'
                   deletionPolicy:
                     description: |-
-                      What happens to the records when the stream is deleted. Delete: they are deleted. Retain: volumes
+                      What happens to the records when the stream is deleted. Delete: they are deleted, after
+                      the installation's keepDeletedHours if Kubernetes deletes the stream. Retain: volumes
                       stay until their PersistentVolumeClaims are deleted, and objects until you delete them. Delete
                       when not set.
                     enum:

@@ -7,10 +7,9 @@ use e2e::cluster::{NAMESPACE, wait};
 use e2e::manual::Page;
 use serde_json::Value;
 
-use crate::deliveries::{Site, python, succeeds};
+use crate::deliveries::Site;
 use crate::load::read_all;
-use crate::replication::restores::{start_camera, wait_for_all, wait_for_rows};
-use crate::{Fixture, READY_MAX, analytics, installed, manual};
+use crate::{Fixture, READY_MAX, installed, manual};
 
 const CLICKS: &str = "stream/clicks";
 
@@ -29,7 +28,7 @@ impl Fixture {
     }
 
     /// The volumes that belong or belonged to claims of the namespace.
-    fn volumes(&self) -> Vec<Value> {
+    pub(crate) fn volumes(&self) -> Vec<Value> {
         let all: Value = serde_json::from_str(&self.kubectl(&["get", "pv", "-o", "json"])).unwrap();
         let all = all["items"].as_array().unwrap().iter();
         all.filter(|it| it["spec"]["claimRef"]["namespace"] == self.namespace.name())
@@ -55,13 +54,13 @@ impl Fixture {
         })
     }
 
-    async fn put_text(&self, stream: &str, text: &str) {
+    pub(crate) async fn put_text(&self, stream: &str, text: &str) {
         self.wait_for_put(stream).await;
         let put = self.client.put_record().stream_name(stream).partition_key("k");
         put.data(Blob::new(text)).send().await.unwrap();
     }
 
-    async fn texts(&self, stream: &str) -> Vec<String> {
+    pub(crate) async fn texts(&self, stream: &str) -> Vec<String> {
         self.wait_for_condition(&format!("stream/{stream}"), "Ready", &["True"]);
         self.wait_for_put(stream).await;
         let mut texts = read_all(&self.client, stream).await;
@@ -69,7 +68,7 @@ impl Fixture {
         texts
     }
 
-    fn aws(&self, arguments: &str) {
+    pub(crate) fn aws(&self, arguments: &str) {
         let aws = Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/.venv/bin/aws"));
         self.run_client(aws, &Vec::from_iter(arguments.split(' ')));
     }
@@ -182,96 +181,6 @@ async fn a_pruned_delivery_stream_first_delivers_what_it_has_acknowledged() {
     ]);
     let listed = fixture.deleted("list", &[]).unwrap();
     assert!(listed.lines().count() == 2 && listed.contains("deliverystream/pruned"), "{listed}");
-}
-
-const PRODUCTS: &str = r"
-apiVersion: leat.dev/v1alpha1
-kind: VideoStream
-metadata: {name: camera}
-spec: {retentionHours: 24, pool: results, encryption: {keyId: alias/aws/kinesis}}
----
-apiVersion: leat.dev/v1alpha1
-kind: DeliveryStream
-metadata: {name: relay}
-spec: {source: {stream: {name: clicks}}, buffering: {intervalSeconds: 0}, destination: {stream: {name: relayed}}}
----
-apiVersion: leat.dev/v1alpha1
-kind: DeliveryStream
-metadata: {name: direct}
-spec: {pool: results, buffering: {intervalSeconds: 0}, destination: {stream: {name: late}}}
----
-apiVersion: leat.dev/v1alpha1
-kind: FaceCollection
-metadata: {name: staff}
-spec: {}
-";
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_deleted_namespace_comes_back_with_all_products() {
-    let spec = "{replicas: 3, encryption: {keyId: alias/aws/kinesis}}";
-    let fixture = Fixture::with_clicks("gone", 1, spec).await;
-    let table =
-        |step| succeeds(python(&fixture, "tables/boto3_tables.py").arg(step).spawn().unwrap());
-    fixture.apply("relayed", "{pool: results}");
-    fixture.namespace.apply(PRODUCTS).unwrap();
-    let faces = r#"{"status": {"faces": {"count": 7, "keyId": "k", "data": "AAAA"}}}"#;
-    fixture.kubectl(&[
-        "patch",
-        "facecollection/staff",
-        "--subresource=status",
-        "--type=merge",
-        "-p",
-        faces,
-    ]);
-    analytics::start(&fixture, "counts");
-    table("before");
-    fixture.wait_for_condition("videostream/camera", "Ready", &["True"]);
-    fixture.wait_for_condition("dstream/relay", "Ready", &["True"]);
-    // Its destination does not exist yet.
-    fixture.aws("firehose put-record --delivery-stream-name=direct --record=Data=undelivered");
-    fixture.put_text("clicks", "once:1").await;
-    let directory = tempfile::tempdir().unwrap();
-    let mut camera = start_camera(&fixture, &directory);
-    camera.wait_for_progress().unwrap();
-    camera.stop().unwrap();
-    wait_for_rows(&fixture, "relayed", |rows| rows.contains("once:1")).await;
-    let before = fixture.records("clicks");
-    let access = fixture.kubectl(&[
-        "get",
-        "secret/app",
-        "serviceaccount/app",
-        "rolebinding/app",
-        "-o",
-        "yaml",
-    ]);
-
-    fixture.replace_namespace();
-    let is_new = |line: &&str| !line.contains(" resourceVersion:") && !line.contains(" uid:");
-    fixture.namespace.apply(&Vec::from_iter(access.lines().filter(is_new)).join("\n")).unwrap();
-    assert!(fixture.deleted("list", &[]).unwrap().contains("may be undelivered"));
-    fixture.deleted("restore", &[]).unwrap();
-    fixture.apply("late", "{pool: results}");
-    wait_for_all(&fixture);
-    assert!(fixture.records("clicks") == before);
-    table("after");
-    camera.check().unwrap();
-    wait_for_rows(&fixture, "late", |rows| rows.contains("undelivered")).await;
-    fixture.put_text("clicks", "again:1").await;
-    wait_for_rows(&fixture, "relayed", |rows| rows.contains("again:1")).await;
-    assert_eq!(
-        fixture.texts("relayed").await.iter().filter(|it| it.starts_with("once")).count(),
-        1
-    );
-    assert!(
-        fixture.kubectl(&["logs", "counts-analytics-0"]).contains("continues from its checkpoint")
-    );
-    assert_eq!(
-        fixture.kubectl(&["get", "facecollection/staff", "-o", "jsonpath={.status.faces.count}"]),
-        "7"
-    );
-    assert!(
-        fixture.volumes().iter().all(|it| it["spec"]["persistentVolumeReclaimPolicy"] == "Delete")
-    );
 }
 
 #[tokio::test(flavor = "multi_thread")]

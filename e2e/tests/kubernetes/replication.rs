@@ -2,6 +2,7 @@
 
 mod backup;
 mod capacity;
+mod deletion;
 mod disaster;
 mod faults;
 mod history;

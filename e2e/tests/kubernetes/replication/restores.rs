@@ -48,7 +48,7 @@ pub(crate) fn wait_for_all(fixture: &Fixture) {
 }
 
 /// Waits until the distinct records of a stream fulfil a condition.
-pub(crate) async fn wait_for_rows(
+pub(super) async fn wait_for_rows(
     fixture: &Fixture,
     stream: &str,
     holds: impl Fn(&BTreeSet<&str>) -> bool,
@@ -64,7 +64,7 @@ pub(crate) async fn wait_for_rows(
     }
 }
 
-pub(crate) fn start_camera(fixture: &Fixture, directory: &tempfile::TempDir) -> VideoProducer {
+pub(super) fn start_camera(fixture: &Fixture, directory: &tempfile::TempDir) -> VideoProducer {
     let (endpoint, key) = (&installed().endpoint, (&*fixture.key.id, &*fixture.key.secret));
     let address = endpoint.trim_start_matches("http://").trim_end_matches(":4567");
     let camera = VideoProducer::start(
