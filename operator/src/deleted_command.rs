@@ -14,8 +14,6 @@ use crate::args::{DeletedAction, DeletedArgs};
 use crate::trash::{Entry, Trash};
 
 const POLL_PAUSE: Duration = Duration::from_secs(1);
-/// A restore that waits for a user has at least this long.
-const RESTORE_MIN: Duration = Duration::from_hours(1);
 
 /// # Errors
 /// The arguments name no single resource, the request has failed or is late, or the API server has failed.
@@ -27,8 +25,12 @@ pub(crate) async fn run(args: DeletedArgs, out: &mut impl Write) -> anyhow::Resu
         Client::try_default().await.context("find the cluster")?,
         &args.operator_namespace,
     );
-    let list =
-        async || trash.list(args.from.as_deref()).await.context("list the deleted resources");
+    let list = async || {
+        let mut all =
+            trash.list(args.from.as_deref()).await.context("list the deleted resources")?;
+        all.retain(|it| !it.state.is_restored || it.state.request.is_some());
+        anyhow::Ok(all)
+    };
     let entries = list().await?;
     let all = Vec::from_iter(entries.iter().map(|it| &it.state));
     let chosen = select(&all, &args.resources)?;
@@ -90,15 +92,10 @@ pub(crate) async fn run(args: DeletedArgs, out: &mut impl Write) -> anyhow::Resu
 
 /// Returns false if the entry has changed in the meantime.
 async fn ask(trash: &Trash, entry: &mut Entry, request: Request) -> anyhow::Result<bool> {
-    let now = SystemClock.now();
-    let change = |it: &mut Deleted| {
-        if it.request != Some(request) && it.request != Some(Request::Erase) {
-            (it.request, it.restored_as, it.note) = (Some(request), None, None);
-            it.expires_ms = match request {
-                Request::Restore => it.expires_ms.max(now.saturating_add(RESTORE_MIN).0),
-                Request::Erase => now.0,
-            };
-        }
+    let change = |it: &mut Deleted| match request {
+        Request::Erase => it.erase(SystemClock.now()),
+        Request::Restore if it.request.is_none() => (it.request, it.note) = (Some(request), None),
+        Request::Restore => {}
     };
     match trash.update(entry, change).await {
         Err(kube::Error::Api(status)) if status.is_conflict() || status.is_not_found() => Ok(false),

@@ -101,7 +101,12 @@ impl Trash {
         self.select(&format!("{DELETED_IN}={namespace},{DELETED_SET}={set}")).await
     }
 
-    async fn named(&self, namespace: &str, kind: &str, name: &str) -> kube::Result<Vec<Entry>> {
+    pub(crate) async fn named(
+        &self,
+        namespace: &str,
+        kind: &str,
+        name: &str,
+    ) -> kube::Result<Vec<Entry>> {
         let mut all = self
             .select(&format!("{DELETED_IN}={namespace},{NAME_HASH}={}", name_hash(kind, name)))
             .await?;
@@ -148,6 +153,7 @@ impl Trash {
         change(&mut state);
         if state != entry.state {
             let mut secret = entry.secret.clone();
+            secret.labels_mut().retain(|name, _| name != DELETED_SET || !state.claims.is_empty());
             secret.data.get_or_insert_default().insert(STATE.to_owned(), encode(&state));
             *entry = Entry {
                 state,

@@ -116,7 +116,11 @@ async fn a_pruned_stream_comes_back_although_a_new_one_has_had_its_name() {
     // The restored volume has its own policy again.
     fixture.client.delete_stream().stream_name("clicks").send().await.unwrap();
     fixture.wait_for_volumes(0);
-    assert_eq!(fixture.deleted("list", &[]).unwrap().trim(), "No deleted resources are kept.");
+    let is_empty = || {
+        Ok((fixture.deleted("list", &[])?.trim() == "No deleted resources are kept.").then_some(()))
+    };
+    wait("the erasure of the first folder", READY_MAX, is_empty).unwrap();
+    assert_eq!(site.s3.keys("lake").unwrap(), [""; 0]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -14,6 +14,7 @@ use model::UnixMillis;
 use resource_rules::deletion::{erases, kept_until};
 use resource_rules::identity::{VolumeRequest, annotated_uid, identity_of};
 use resource_rules::names;
+use resources::{Stream, StreamOrigin, StreamSpec};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -38,13 +39,16 @@ pub struct Deleted {
     pub request: Option<Request>,
     /// The uid of the resource that is taking the data. Until it has finished or failed, nothing is erased.
     pub restored_as: Option<String>,
+    /// True once a new stream has the data. It reads the objects in the folder of this one, which are erased when it no longer does.
+    pub is_restored: bool,
     /// What a request waits for, or what a user should know.
     pub note: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Request {
-    /// The next resource with this name gets the data, whoever creates it. So a restore does not race with GitOps.
+    /// The next resource with this name gets the data, whoever creates it. So a restore does not race with GitOps. The data does not
+    /// expire meanwhile.
     Restore,
     /// It cannot be taken back.
     Erase,
@@ -111,6 +115,20 @@ impl Deleted {
         self.uid.chars().filter(|c| *c != '-').take(16).collect()
     }
 
+    /// Its entry in the origins of a stream that was restored from it.
+    #[must_use]
+    pub fn origin_in<'a>(&self, stream: &'a Stream) -> Option<&'a StreamOrigin> {
+        stream.status.as_ref()?.origins.iter().find(|it| it.folder.ends_with(&self.id()))
+    }
+
+    /// Asks for the erasure, which then counts from now.
+    pub fn erase(&mut self, now: UnixMillis) {
+        if self.request != Some(Request::Erase) {
+            (self.request, self.note, self.expires_ms) =
+                (Some(Request::Erase), None, self.expires_ms.min(now.0));
+        }
+    }
+
     pub fn volumes(&self) -> impl Iterator<Item = &str> {
         self.claims.iter().filter_map(volume_of)
     }
@@ -153,8 +171,7 @@ impl Deleted {
 fn is_hidden(resource: &Value) -> bool {
     let metadata = metadata_of(resource);
     resource["kind"] == "Stream"
-        && resources::Stream { metadata, spec: resources::StreamSpec::default(), status: None }
-            .has_owner_resource()
+        && Stream { metadata, spec: StreamSpec::default(), status: None }.has_owner_resource()
 }
 
 #[must_use]
@@ -179,7 +196,7 @@ pub fn choose<'a, T: AsRef<Deleted>>(all: &'a [T], new: &Value) -> Option<&'a T>
     let request = VolumeRequest::of(&metadata).ok()?;
     let is_hidden = is_hidden(new);
     let rank = |it: &Deleted| {
-        if it.request == Some(Request::Erase) || it.is_hidden != is_hidden {
+        if it.request == Some(Request::Erase) || it.is_restored || it.is_hidden != is_hidden {
             return None;
         }
         let is_wanted = match request {

@@ -27,12 +27,14 @@ use crate::metrics::{Outcome, ReconciledKind};
 use crate::observe::{DELETED_IN, claim_name};
 use crate::pod_requests::{self, StreamLocation};
 use crate::savepoints;
+use crate::trash::take::folder_in_bucket;
 use crate::trash::volumes::{Claims, Kept};
 use crate::trash::{Entry, set_of};
 
 const WAIT_PAUSE: Duration = Duration::from_secs(2);
 /// The pause for a request that has waited for longer than this.
 const LONG_PAUSE: Duration = Duration::from_mins(1);
+const LOOK_PAUSE: Duration = Duration::from_hours(1);
 /// The time limit for deleting checkpoints, and the files of a snapshot.
 const CLEAN_UP_MAX: Duration = Duration::from_hours(24);
 
@@ -72,16 +74,27 @@ async fn advance(parts: &ControllerParts, mut entry: Entry) -> kube::Result<Opti
     let waits = match (entry.state.request, entry.state.restored_as.is_some()) {
         (Some(Request::Erase), _) => erase(parts, &entry, now.since(expires)).await?,
         (_, true) => finish_restore(parts, &mut entry).await?,
-        _ if expires <= now => {
-            trash.update(&mut entry, |it| it.request = Some(Request::Erase)).await?;
-            return Ok(None);
-        }
         (Some(Request::Restore), false) => Some(create(parts, &entry).await?),
-        (None, false) => return Ok(Some(expires.since(now).min(Duration::from_hours(1)))),
+        (None, false) => {
+            let left = match entry.state.is_restored {
+                true if is_folder_unused(parts, &entry.state).await? => Duration::ZERO,
+                true => LOOK_PAUSE,
+                false => expires.since(now),
+            };
+            if !left.is_zero() {
+                return Ok(Some(left.min(LOOK_PAUSE)));
+            }
+            return trash
+                .update(&mut entry, |it| {
+                    (it.expires_ms, it.request) = (now.0, Some(Request::Erase))
+                })
+                .await
+                .map(|()| None);
+        }
     };
     let Deleted { kind, namespace, name, request, .. } = &entry.state;
     match waits {
-        // The restore has failed.
+        // The restore has failed, or has left objects.
         _ if request.is_none() => Ok(None),
         None => {
             tracing::info!(
@@ -98,6 +111,21 @@ async fn advance(parts: &ControllerParts, mut entry: Entry) -> kube::Result<Opti
             Ok(Some(if LONG_PAUSE < now.since(expires) { LONG_PAUSE } else { WAIT_PAUSE }))
         }
     }
+}
+
+/// True once all shards have expired that a stream has taken from this deleted one.
+async fn is_folder_unused(parts: &ControllerParts, deleted: &Deleted) -> kube::Result<bool> {
+    let live = parts.trash.namesake(deleted).await?.and_then(|it| parse::<Stream>(&json!(it)).ok());
+    let is_unused = |live: &Stream| {
+        let (origin, topology) =
+            (deleted.origin_in(live)?, Topology::of(live.status.as_ref()?).ok()??);
+        let tier = TierSettings::of(live, parts.settings.tiered_storage.as_ref())?;
+        Some(
+            !tier.retains_objects
+                && topology.shards.shards().iter().all(|it| origin.next_shard <= it.id.0),
+        )
+    };
+    Ok(live.as_ref().and_then(is_unused) == Some(true))
 }
 
 fn parse<K: DeserializeOwned>(resource: &Value) -> kube::Result<K> {
@@ -120,19 +148,25 @@ async fn create(parts: &ControllerParts, entry: &Entry) -> kube::Result<String> 
                 "a new resource has the name; its data is kept too if you run: kubectl delete -n {namespace} {kind}/{name}"
             ));
         }
+        Some(live) if kind == "FaceCollection" => {
+            // Its controller looks at it only after a change.
+            execute::annotate(
+                &trash.resources(kind, namespace),
+                &live,
+                json!({names::IDENTITY: deleted.identity()}),
+            )
+            .await?;
+            return Ok("waiting for the new resource".to_owned());
+        }
         None if !deleted.is_hidden => {}
         _ => return Ok("waiting for the new resource".to_owned()),
     }
     let (stored, claims) = (entry.resource()?, trash.claims(deleted).await?);
     let mut manifest = deleted.manifest(&stored);
-    if kind == "Stream" && matches!(&claims, Claims::Free(kept) if kept.is_empty()) {
-        let stream: Stream = parse(&stored)?;
-        if parts.settings.has_bucket([&stream].into_iter())
-            && stored["status"]["phase"] != "CREATING"
-        {
-            manifest["spec"]["restoreFrom"] =
-                format!("{}-{}", stream.stream_name(), deleted.id()).into();
-        }
+    if matches!(&claims, Claims::Free(kept) if kept.is_empty())
+        && let Some(folder) = folder_in_bucket(deleted, &stored, &parts.settings)
+    {
+        manifest["spec"]["restoreFrom"] = folder.into();
     }
     if !matches!(claims, Claims::Free(_)) {
         return Ok(trash.bind(claims).await?.err().unwrap_or_default());
@@ -200,23 +234,40 @@ async fn finish_restore(parts: &ControllerParts, entry: &mut Entry) -> Waits {
     }
     let kept = trash.kept(&entry.state).await?;
     // With its own policy, a volume without a claim would be deleted.
-    if let Some(unbound) = kept.iter().find(|it| !it.is_bound()) {
+    if let Some(unbound) = kept.iter().find(|it| !it.is_bound() && !it.is_replaced()) {
         return Ok(Some(format!(
             "waiting until the volume {} is bound",
             unbound.volume.name_any()
         )));
     }
-    for Kept { volume, .. } in &kept {
-        trash.release(volume).await?;
+    for kept in &kept {
+        if kept.is_bound() || shared_with(parts, &entry.state, vec![kept]).await?.is_none() {
+            trash.release(&kept.volume).await?;
+        }
+    }
+    if is_stream && has_objects_to_erase(parts, &parse(&entry.resource()?)?) {
+        let only_objects = |it: &mut Deleted| {
+            (it.is_restored, it.claims) = (true, Vec::new());
+            (it.request, it.restored_as, it.note) = (None, None, None);
+        };
+        trash.update(entry, only_objects).await?;
     }
     Ok(None)
 }
 
+/// Ends a restore. The user gets the whole time again.
 async fn fail(parts: &ControllerParts, entry: &mut Entry, why: &str) -> Waits {
     let end = |it: &mut Deleted| {
-        (it.request, it.restored_as, it.note) = (None, None, Some(why.to_owned()))
+        (it.request, it.restored_as, it.note) = (None, None, Some(why.to_owned()));
+        it.expires_ms =
+            it.expires_ms.max(SystemClock.now().saturating_add(parts.settings.keep_deleted).0);
     };
     parts.trash.update(entry, end).await.map(|()| None)
+}
+
+fn has_objects_to_erase(parts: &ControllerParts, stream: &Stream) -> bool {
+    TierSettings::of(stream, parts.settings.tiered_storage.as_ref())
+        .is_some_and(|it| !it.retains_objects)
 }
 
 /// `overdue` is the time since the expiry, or since the request.
@@ -264,9 +315,22 @@ async fn erase(parts: &ControllerParts, entry: &Entry, overdue: Duration) -> Wai
 
 async fn erase_stream(parts: &ControllerParts, deleted: &Deleted, stream: &Stream) -> Waits {
     let (trash, kept) = (&parts.trash, parts.trash.kept(deleted).await?);
-    let retains = stream.spec.storage.as_ref().and_then(|it| it.deletion_policy)
-        == Some(DeletionPolicy::Retain);
-    let claimed = Vec::from_iter(kept.iter().filter_map(Kept::claim).filter(|_| !retains));
+    if !deleted.is_restored {
+        trash.erase_origins(stream, &parts.settings).await?;
+    }
+    if stream.spec.storage.as_ref().and_then(|it| it.deletion_policy)
+        == Some(DeletionPolicy::Retain)
+    {
+        let volumes = Vec::from_iter(deleted.volumes());
+        tracing::info!(
+            namespace = deleted.namespace,
+            name = deleted.name,
+            ?volumes,
+            "the volumes of a Stream with Retain stay"
+        );
+        return Ok(None);
+    }
+    let claimed = Vec::from_iter(kept.iter().filter_map(Kept::claim));
     let mut waits = None;
     if !claimed.is_empty() {
         if let Some(set) = trash.stateful_set(deleted).await? {
@@ -282,8 +346,7 @@ async fn erase_stream(parts: &ControllerParts, deleted: &Deleted, stream: &Strea
         }
     }
     let waits = waits.or(release_volumes(parts, deleted, &kept).await?);
-    let tier = TierSettings::of(stream, parts.settings.tiered_storage.as_ref());
-    match tier.is_some_and(|it| !it.retains_objects) {
+    match has_objects_to_erase(parts, stream) {
         true => Ok(erase_objects::run(parts, deleted, stream, waits.is_none()).await?.or(waits)),
         false => Ok(waits),
     }
@@ -357,7 +420,8 @@ async fn release_volumes(parts: &ControllerParts, deleted: &Deleted, kept: &[Kep
 
 async fn shared_with(parts: &ControllerParts, deleted: &Deleted, volumes: Vec<&Kept>) -> Waits {
     let Some(set) = set_of(deleted) else { return Ok(None) };
-    let all = parts.trash.of_set(&deleted.namespace, set).await?;
+    let mut all = parts.trash.of_set(&deleted.namespace, set).await?;
+    all.retain(|it| it.state.uid != deleted.uid);
     let other = volumes
         .iter()
         .find_map(|kept| all.iter().find(|it| it.state.keeps(&kept.volume.name_any())));

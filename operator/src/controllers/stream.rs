@@ -213,7 +213,9 @@ async fn carry_out(
         return ctx.parts.keep(stream, None).await;
     }
     if finalizer == Finalizer::Remove && erases(&stream.metadata) {
-        ctx.parts.trash.pass_on_erasure(&json!(stream)).await.map_err(ExecuteError::Trash)?;
+        let ControllerParts { trash, settings, .. } = &ctx.parts;
+        trash.pass_on_erasure(&json!(stream)).await.map_err(ExecuteError::Trash)?;
+        trash.erase_origins(stream, settings).await.map_err(ExecuteError::Trash)?;
     }
     if let Some(removal) = &removal {
         execute::remove(&ctx.parts.client, stream, removal).await?;

@@ -88,7 +88,7 @@ async fn prepare_deletion(
         }
     }
     if parts.trash.of_set(&namespace, set).await?.iter().any(|it| it.state.keeps(volume)) {
-        parts.trash.retain(volume).await?;
+        parts.trash.retain(claim).await?;
     }
     Ok(true)
 }

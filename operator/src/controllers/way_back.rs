@@ -23,7 +23,12 @@ pub(super) type Step = Result<Option<(Action, Outcome)>, ExecuteError>;
 impl ControllerParts {
     /// Gives a new resource the data of a deleted one, if somebody has asked for that.
     pub(super) async fn take_deleted<K: Kind>(&self, resource: &K) -> Step {
-        let outcome = match self.trash.take(&json!(resource)).await.map_err(ExecuteError::Trash)? {
+        let outcome = match self
+            .trash
+            .take(&json!(resource), &self.settings)
+            .await
+            .map_err(ExecuteError::Trash)?
+        {
             Taken::Proceed => return Ok(None),
             Taken::Changed => Outcome::Changed,
             Taken::Wait(why) => {

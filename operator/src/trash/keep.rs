@@ -4,11 +4,12 @@ use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use kube::ResourceExt;
 use kube::api::{Api, ListParams};
 use model::{Clock, SystemClock, UnixMillis};
-use operator_core::deleted::{Deleted, Request, metadata_of, needs_way_back};
+use operator_core::deleted::{Deleted, metadata_of, needs_way_back};
 use operator_core::is_owned_by;
 use operator_core::manifests::Settings;
 use resource_rules::deletion::{hidden_stream, kept_annotation};
 use resource_rules::names;
+use resource_rules::tiered_storage::TierSettings;
 use resources::analytics_app::Runtime;
 use resources::{AnalyticsApp, Stream};
 use serde::Deserialize;
@@ -63,6 +64,30 @@ impl Trash {
         Ok(Some(deleted))
     }
 
+    /// Lets the objects go that an erased stream has read in the folders of the deleted streams from which it was restored.
+    pub(crate) async fn erase_origins(
+        &self,
+        stream: &Stream,
+        settings: &Settings,
+    ) -> kube::Result<()> {
+        if stream.status.as_ref().is_none_or(|it| it.origins.is_empty()) {
+            return Ok(());
+        }
+        let retains = TierSettings::of(stream, settings.tiered_storage.as_ref())
+            .is_some_and(|it| it.retains_objects);
+        let mut all = self
+            .named(&stream.namespace().unwrap_or_default(), "Stream", &stream.name_any())
+            .await?;
+        all.retain(|it| it.state.is_restored && it.state.origin_in(stream).is_some());
+        for mut entry in all {
+            match retains {
+                true => self.forget(&entry).await?,
+                false => self.update(&mut entry, |it| it.erase(SystemClock.now())).await?,
+            }
+        }
+        Ok(())
+    }
+
     /// Lets all data of a deliberately deleted resource go: its hidden stream, and what was kept before a user decided so.
     pub(crate) async fn pass_on_erasure(&self, resource: &Value) -> kube::Result<()> {
         let (metadata, kind) =
@@ -72,7 +97,7 @@ impl Trash {
         if metadata.annotations.as_ref().is_some_and(|it| it.contains_key(names::KEPT)) {
             for mut entry in self.named(namespace, kind, name).await? {
                 if Some(&entry.state.uid) == metadata.uid.as_ref() {
-                    self.update(&mut entry, |it| it.request = Some(Request::Erase)).await?;
+                    self.update(&mut entry, |it| it.erase(SystemClock.now())).await?;
                 }
             }
         }

@@ -28,6 +28,11 @@ impl Kept {
         self.live.as_ref().filter(|it| volume_of(it) == volume_of(&self.wanted))
     }
 
+    /// True if another volume has its claim.
+    pub(crate) fn is_replaced(&self) -> bool {
+        self.live.is_some() && self.claim().is_none()
+    }
+
     pub(crate) fn is_bound(&self) -> bool {
         self.claim().is_some_and(|it| it.uid() == claimed_by(&self.volume))
             && self.volume.status.as_ref().and_then(|it| it.phase.as_deref()) == Some("Bound")
@@ -94,12 +99,16 @@ impl Trash {
             return Ok(Claims::Leaving(leaving.name_any()));
         }
         let others = Vec::from_iter(
-            kept.iter().filter(|it| it.claim().is_none()).filter_map(|it| it.live.clone()),
+            kept.iter().filter(|it| it.is_replaced()).filter_map(|it| it.live.clone()),
         );
         if others.is_empty() {
             return Ok(Claims::Free(kept));
         }
         if self.stateful_set(deleted).await?.is_some() {
+            if kept.iter().any(Kept::is_bound) {
+                // The set has replaced lost volumes, and other replicas have the records.
+                return Ok(Claims::Free(kept.into_iter().filter(|it| !it.is_replaced()).collect()));
+            }
             return Ok(Claims::Taken(format!(
                 "the StatefulSet {set} runs on other volumes: delete the resources that use it, and restore them later"
             )));
@@ -158,10 +167,13 @@ impl Trash {
     }
 
     /// Lets a volume outlive its claim.
-    pub(crate) async fn retain(&self, volume: &str) -> kube::Result<()> {
+    pub(crate) async fn retain(&self, claim: &PersistentVolumeClaim) -> kube::Result<()> {
+        let volume = volume_of(claim).unwrap_or_default();
         let is_deleted = |it: &PersistentVolume| {
             it.spec.as_ref().and_then(|it| it.persistent_volume_reclaim_policy.as_deref())
                 == Some("Delete")
+                // A claim can name the volume of somebody else.
+                && claimed_by(it) == claim.uid()
         };
         match self.volumes().get_opt(volume).await?.filter(is_deleted) {
             Some(volume) => {

@@ -94,9 +94,12 @@ impl<K: CatalogResource> Namespace<K> {
 
     async fn delete(&self, entry: &Cached<K>) -> Result<Arc<K::Entry>, ChangeError> {
         let (name, resource) = (entry.value.name(), &entry.resource);
-        self.mark_erased(resource).await.map_err(|error| refused(name, error))?;
         let meant = Preconditions { uid: resource.uid(), resource_version: None };
         let params = DeleteParams { preconditions: Some(meant), ..DeleteParams::default() };
+        // A resource that a policy protects must keep its way back.
+        let trial = self.api().delete(&resource.name_any(), &params.clone().dry_run()).await;
+        trial.map_err(|error| refused(name, error))?;
+        self.mark_erased(resource).await.map_err(|error| refused(name, error))?;
         let deleted = self.api().delete(&resource.name_any(), &params).await;
         match deleted.map_err(|error| refused(name, error))? {
             // The resource has a finalizer: it is deleted once the operator has cleaned up.

@@ -72,6 +72,11 @@ pub(super) fn delete(
     status.phase = Some("DELETING".to_owned());
     let message = match &remaining {
         RemainingWork::Wait(objects) => format!("waiting for the deletion of {objects}"),
+        RemainingWork::Objects(_) if kept_until(&stream.metadata).is_some() => format!(
+            "waiting until the pods have uploaded the last records for Retain; their logs have the errors. To leave the bucket as it is, \
+            set spec.tieredStorage.enabled to false. Pods of Leat 0.2 need the annotation {}=true",
+            names::ERASE
+        ),
         RemainingWork::Objects(_) => {
             "waiting until the pods have deleted the objects in the bucket, or have uploaded the last records for Retain; \
             their logs have the errors. To leave the bucket as it is, set spec.tieredStorage.deletionPolicy to Retain, and enabled to false"

@@ -324,11 +324,11 @@ impl Decider<'_> {
 
     fn delete(&mut self) -> SnapshotStep {
         let Some(directory) = self.status.directory.clone() else { return SnapshotStep::Release };
-        if deletion::kept_until(&self.snapshot.metadata).is_some() {
-            return SnapshotStep::Release;
-        }
         if let Some(why) = self.reason_to_keep() {
             return self.wait(why, LOOK_PAUSE);
+        }
+        if deletion::kept_until(&self.snapshot.metadata).is_some() {
+            return SnapshotStep::Release;
         }
         let task = StorageTask::Delete(directory);
         match self.result_of(task.clone(), None) {
