@@ -155,7 +155,7 @@ pub(crate) enum Command {
     #[command(hide = true)]
     #[cfg(feature = "kubernetes")]
     FlinkFiles(FlinkFilesArgs),
-    /// Delete the objects of a deleted stream. Only the operator runs this command.
+    /// Delete the objects of a deleted resource. Only the operator runs this command.
     #[command(hide = true)]
     #[cfg(feature = "kubernetes")]
     EraseObjects(Box<crate::commands::erase_objects::EraseObjectsArgs>),

@@ -242,6 +242,10 @@ pub(crate) async fn serve(
             config: Arc::clone(&config),
             stores: Arc::clone(&context.stores),
         }),
+        keys: {
+            let keys = Arc::new(keys.of_sql_state());
+            Arc::new(move || Ok(Arc::clone(&keys)))
+        },
         buckets: None,
         metrics: analytics_runner::Metrics::register(&mut registry),
         region: args.region.clone(),

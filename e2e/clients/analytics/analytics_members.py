@@ -47,6 +47,7 @@ NOT_FOR_SQL = [
     "ZipFileContent",
     "RunConfiguration",
     "ZeppelinApplicationConfiguration",
+    "KeyId",
 ]
 OTHER_TESTS = ["analytics/boto3_analytics.py", "analytics/boto3_flink.py", "analytics/boto3_snapshots.py"]
 NUMBERS = itertools.count(1)
@@ -112,7 +113,7 @@ class Round:
             "SnapshotsEnabled": n % 2 == 0,
             "SnapshotMode": "ENHANCED_SNAPSHOTS",
             "RollbackEnabled": n % 2 == 0,
-            "KeyType": "CUSTOMER_MANAGED_KEY",
+            "KeyType": "AWS_OWNED_KEY",
         }.get(name, f"text{n}")
 
     def build(self, shape_name: str, path: Path) -> object:
@@ -140,6 +141,19 @@ class Round:
             if path[-1] not in ("CurrentApplicationVersionId", "ConditionalToken"):
                 assert is_described != is_removed, f"{operation}: {path} = {value!r} in {after}"
 
+    def check_that_a_key_is_refused(self) -> None:
+        key = {"KeyIdUpdate": "alias/orders", "KeyTypeUpdate": "CUSTOMER_MANAGED_KEY"}
+        message = ""
+        try:
+            self.client.update_application(
+                ApplicationName=self.name,
+                CurrentApplicationVersionId=self.described()["ApplicationVersionId"],
+                ApplicationConfigurationUpdate={"ApplicationEncryptionConfigurationUpdate": key},
+            )
+        except self.client.exceptions.InvalidArgumentException as error:
+            message = str(error)
+        assert "remove this parameter" in message, message
+
     def run(self) -> set[tuple[str, Path]]:
         for operation in CHANGES + DELETIONS:
             self.call(operation)
@@ -147,6 +161,8 @@ class Round:
             path for path, _ in leaves(self.described()) if path[-2:] == ("InputLambdaProcessor", "ResourceARN")
         ]
         assert len(functions) == 1, "only the second input has kept its function"
+        if self.client.meta.service_model.service_name == "kinesisanalyticsv2":
+            self.check_that_a_key_is_refused()
         return self.sent
 
 

@@ -144,7 +144,7 @@ async fn a_killed_application_has_the_results_of_one_that_never_stopped() {
 }
 
 /// A metric of the only application.
-fn metric(leat: &Leat, name: &str) -> u64 {
+pub(crate) fn metric(leat: &Leat, name: &str) -> u64 {
     let metrics = leat.get("/metrics").unwrap();
     let line = metrics.lines().find(|line| line.starts_with(&format!("leat_sql_{name}{{")));
     line.map_or(0, |line| line.rsplit_once(' ').unwrap().1.parse().unwrap())

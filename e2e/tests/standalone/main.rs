@@ -15,6 +15,7 @@ mod crash;
 mod directory;
 mod docs;
 mod egress;
+mod encrypted_state;
 mod exactly_once;
 mod faces;
 mod fairness;

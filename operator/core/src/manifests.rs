@@ -93,7 +93,7 @@ impl Settings {
 
     /// The default of tiered storage, if the pods of the set can use its bucket.
     fn default_tier_of(&self, set: &NodeSet) -> Option<&TieredStorage> {
-        let uses_bucket = set.has_egress && matches!(set.role, PodRole::Stream | PodRole::Video);
+        let uses_bucket = set.has_egress && set.role != PodRole::Delivery;
         self.tiered_storage.as_ref().filter(|_| uses_bucket)
     }
 

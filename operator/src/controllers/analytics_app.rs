@@ -8,6 +8,7 @@ use kube::runtime::reflector::Store;
 use operator_core::{adopt_claim, has_outdated_claim_template};
 use resource_rules::identity::Identified;
 use resource_rules::names;
+use resource_rules::tiered_storage::has_state_to_erase;
 use resources::AnalyticsApp;
 use resources::analytics_app::Runtime;
 
@@ -41,7 +42,8 @@ impl Reconciler for Applications {
         if app.metadata.deletion_timestamp.is_some() {
             self.loads.forget(app);
         }
-        if let Some(ended) = parts.guard(app).await? {
+        let has_objects = has_state_to_erase(&app.spec, parts.settings.tiered_storage.as_ref());
+        if let Some(ended) = parts.guard(app, has_objects).await? {
             return Ok(ended);
         }
         if app.spec.runtime == Runtime::Flink {

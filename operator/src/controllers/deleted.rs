@@ -13,9 +13,9 @@ use model::{Clock, SystemClock, UnixMillis};
 use operator_core::deleted::{Deleted, Request, has_data};
 use operator_core::{PodReply, ShardAction, ShardRequest, StorageTask};
 use resource_rules::identity::{annotated_uid, annotation};
-use resource_rules::tiered_storage::TierSettings;
+use resource_rules::tiered_storage::{TierSettings, has_state_to_erase};
 use resource_rules::{Topology, names};
-use resources::{AnalyticsSnapshot, DeletionPolicy, DeliveryStream, Stream};
+use resources::{AnalyticsApp, AnalyticsSnapshot, DeletionPolicy, DeliveryStream, Stream};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
@@ -34,6 +34,8 @@ use crate::trash::{Entry, set_of};
 const WAIT_PAUSE: Duration = Duration::from_secs(2);
 /// The pause for a request that has waited for longer than this.
 const LONG_PAUSE: Duration = Duration::from_mins(1);
+/// The time in which the pod of a deleted application may still upload its state.
+const LAST_UPLOAD_MAX: Duration = Duration::from_secs(40);
 const LOOK_PAUSE: Duration = Duration::from_hours(1);
 /// The time limit for deleting checkpoints, and the files of a snapshot.
 const CLEAN_UP_MAX: Duration = Duration::from_hours(24);
@@ -281,7 +283,18 @@ async fn erase(parts: &ControllerParts, entry: &Entry, overdue: Duration) -> Wai
     let failure = match deleted.kind.as_str() {
         "Stream" => return erase_stream(parts, deleted, &parse(&stored)?).await,
         "AnalyticsApp" => {
-            return release_volumes(parts, deleted, &parts.trash.kept(deleted).await?).await;
+            let waits = release_volumes(parts, deleted, &parts.trash.kept(deleted).await?).await?;
+            let (app, default) =
+                (parse::<AnalyticsApp>(&stored)?, parts.settings.tiered_storage.as_ref());
+            if has_copy || !has_state_to_erase(&app.spec, default) {
+                return Ok(waits);
+            }
+            if SystemClock.now().since(UnixMillis(deleted.deleted_ms)) < LAST_UPLOAD_MAX {
+                return Ok(Some("waiting until the pod has stopped".to_owned()));
+            }
+            return Ok(erase_objects::run(parts, deleted, &stored, waits.is_none())
+                .await?
+                .or(waits));
         }
         "DeliveryStream" if !has_copy => {
             let stream: DeliveryStream = parse(&stored)?;
@@ -347,7 +360,9 @@ async fn erase_stream(parts: &ControllerParts, deleted: &Deleted, stream: &Strea
     }
     let waits = waits.or(release_volumes(parts, deleted, &kept).await?);
     match has_objects_to_erase(parts, stream) {
-        true => Ok(erase_objects::run(parts, deleted, stream, waits.is_none()).await?.or(waits)),
+        true => {
+            Ok(erase_objects::run(parts, deleted, &json!(stream), waits.is_none()).await?.or(waits))
+        }
         false => Ok(waits),
     }
 }

@@ -1,4 +1,4 @@
-//! Deletes the objects of a stream that is gone, by a Job: only the data plane knows the layout of buckets and their protocols.
+//! Deletes the objects of a stream or an SQL application that is gone, by a Job: only the data plane knows the layout of buckets and their protocols.
 
 use std::collections::BTreeMap;
 
@@ -7,11 +7,12 @@ use k8s_openapi::api::batch::v1::{Job, JobCondition};
 use k8s_openapi::api::core::v1::{Secret, ServiceAccount};
 use kube::api::{Api, DeleteParams, ObjectMeta};
 use kube::{Resource, ResourceExt};
-use node_config::{BOUND_SECRETS_FILE, ERASED_STREAM_FILE, OWN_SECRETS_FILE};
+use node_config::{BOUND_SECRETS_FILE, ERASED_RESOURCE_FILE, OWN_SECRETS_FILE};
 use operator_core::deleted::Deleted;
 use operator_core::manifests::{erase_job, erase_job_account, secret_name};
 use resource_rules::{BucketLocation, secret_entries};
-use resources::{Stream, StreamStatus};
+use resources::tiered_storage::TieredStorage;
+use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::shared::ControllerParts;
@@ -24,16 +25,18 @@ use crate::trash::unless_it_exists;
 pub(super) async fn run(
     parts: &ControllerParts,
     deleted: &Deleted,
-    stream: &Stream,
+    resource: &Value,
     is_last_step: bool,
 ) -> kube::Result<Option<String>> {
     let (client, settings, name) =
         (&parts.client, &parts.settings, format!("erase-{}", deleted.id()));
     let give_up = |why: String| {
-        let folder = format!("{}-{}", stream.stream_name(), deleted.id());
+        let Deleted { kind, namespace, name, .. } = deleted;
         tracing::error!(
-            namespace = deleted.namespace,
-            "the objects of a deleted Stream stay, so delete its folder {folder}: {why}"
+            namespace,
+            name,
+            id = deleted.id(),
+            "the objects of a deleted {kind} stay, so delete its folder: {why}"
         );
     };
     let jobs = |namespace: &str| Api::<Job>::namespaced(client.clone(), namespace);
@@ -56,7 +59,7 @@ pub(super) async fn run(
     if job.is_some() && secrets.get_metadata_opt(&secret_name(&name)).await?.is_some() {
         return waits;
     }
-    let own = match own_secrets(parts, stream).await? {
+    let own = match own_secrets(parts, &deleted.namespace, resource).await? {
         Ok(own) => own,
         Err(why) => {
             give_up(why);
@@ -67,11 +70,11 @@ pub(super) async fn run(
         Some(job) => job,
         None => {
             jobs(namespace)
-                .create(&post_params(), &erase_job(stream, &name, namespace, settings))
+                .create(&post_params(), &erase_job(resource, &name, namespace, settings))
                 .await?
         }
     };
-    let mut account = erase_job_account(stream, &name, namespace, settings);
+    let mut account = erase_job_account(resource, &name, namespace, settings);
     account.owner_references_mut().extend(job.owner_ref(&()));
     unless_it_exists(
         Api::<ServiceAccount>::namespaced(client.clone(), namespace)
@@ -79,14 +82,15 @@ pub(super) async fn run(
             .await,
     )?;
     // The shards could be too large for a Secret.
-    let origins = stream.status.iter().flat_map(|it| it.origins.clone()).collect();
-    let stream = Stream {
-        status: Some(StreamStatus { origins, ..StreamStatus::default() }),
-        ..stream.clone()
-    };
+    let mut resource = resource.clone();
+    if let Value::Object(status) = &mut resource["status"] {
+        status.retain(|field, _| {
+            ["origins", "restoredUid", "observedGeneration"].contains(&&**field)
+        });
+    }
     let text = |json: Value| ByteString(json.to_string().into_bytes());
     let files = [
-        (ERASED_STREAM_FILE, text(json!(stream))),
+        (ERASED_RESOURCE_FILE, text(resource)),
         (OWN_SECRETS_FILE, text(own)),
         (BOUND_SECRETS_FILE, bound_secrets(parts, &deleted.namespace).await?),
     ];
@@ -108,18 +112,20 @@ fn end_of(job: &Job) -> Option<&JobCondition> {
     conditions.find(|it| it.status == "True" && matches!(&*it.type_, "Complete" | "Failed"))
 }
 
-/// The entries of the Secrets in the stream's namespace that its bucket needs, or the one that is missing.
+/// The entries of the Secrets in the resource's namespace that its bucket needs, or the one that is missing.
 async fn own_secrets(
     parts: &ControllerParts,
-    stream: &Stream,
+    namespace: &str,
+    resource: &Value,
 ) -> kube::Result<Result<Value, String>> {
-    let (settings, namespace) = (&parts.settings, stream.namespace().unwrap_or_default());
-    let mut tiers = stream.spec.tiered_storage.iter().chain(&settings.tiered_storage);
+    let (settings, own) =
+        (&parts.settings, TieredStorage::deserialize(&resource["spec"]["tieredStorage"]).ok());
+    let mut tiers = own.iter().chain(&settings.tiered_storage);
     let tier = tiers.find(|it| BucketLocation::of(it.bucket_fields()).is_some());
-    let secrets: Api<Secret> = Api::namespaced(parts.client.clone(), &namespace);
+    let secrets: Api<Secret> = Api::namespaced(parts.client.clone(), namespace);
     let mut all = BTreeMap::<String, BTreeMap<String, ByteString>>::new();
     for entry in secret_entries(&tier) {
-        // The pods of the stream could not read these either.
+        // The pods of the resource could not read these either.
         let is_reserved = |it: &Secret| {
             resource_rules::is_reserved_secret(it.labels())
                 || namespace == settings.namespace && settings.bindings.uses_secret(&entry.name)

@@ -22,6 +22,9 @@ impl Reconciler for FaceCollections {
     type Resource = FaceCollection;
 
     async fn reconcile(&self, parts: &ControllerParts, collection: &FaceCollection) -> Reconciled {
-        Ok(parts.guard(collection).await?.unwrap_or((Action::await_change(), Outcome::Unchanged)))
+        Ok(parts
+            .guard(collection, false)
+            .await?
+            .unwrap_or((Action::await_change(), Outcome::Unchanged)))
     }
 }

@@ -33,7 +33,7 @@ impl Reconciler for LeaseTables {
     type Resource = LeaseTable;
 
     async fn reconcile(&self, parts: &ControllerParts, table: &LeaseTable) -> Reconciled {
-        if let Some(ended) = parts.guard(table).await? {
+        if let Some(ended) = parts.guard(table, false).await? {
             return Ok(ended);
         }
         let identified = parts.identify(table).await?;

@@ -29,7 +29,7 @@ impl Reconciler for VideoStreams {
     type Resource = VideoStream;
 
     async fn reconcile(&self, parts: &ControllerParts, stream: &VideoStream) -> Reconciled {
-        if let Some(ended) = parts.guard(stream).await? {
+        if let Some(ended) = parts.guard(stream, false).await? {
             return Ok(ended);
         }
         let media = ObjectRef::new(&names::media_stream(&stream.name_any()));

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use kube::runtime::controller::Action;
-use operator_core::deleted::needs_way_back;
+use operator_core::deleted::{has_data, needs_way_back};
 use operator_core::is_orphaning;
-use resource_rules::deletion::erases;
+use resource_rules::deletion::{erases, kept_until};
 use serde_json::json;
 
 use super::shared::{ControllerParts, Kind, Reconciled};
@@ -82,20 +82,26 @@ impl ControllerParts {
         Ok(None)
     }
 
-    /// All steps for a resource that has the finalizer only for its way back.
-    pub(super) async fn guard<K: Kind>(&self, resource: &K) -> Step {
-        if resource.meta().deletion_timestamp.is_none() {
-            return self
-                .begin(resource, !erases(resource.meta()) && !self.settings.keep_deleted.is_zero())
-                .await;
+    /// All steps for a resource whose deletion needs no work of its own controller. `has_objects` is true if a Job has to erase some.
+    pub(super) async fn guard<K: Kind>(&self, resource: &K, has_objects: bool) -> Step {
+        let metadata = resource.meta();
+        if metadata.deletion_timestamp.is_none() {
+            let is_kept = !erases(metadata) && !self.settings.keep_deleted.is_zero();
+            return self.begin(resource, is_kept || has_objects).await;
         }
         if !has_finalizer(resource) {
             return Ok(Some((Action::await_change(), Outcome::Unchanged)));
         }
-        match self.begin_deletion(resource, None).await? {
-            None => self.set_finalizer(resource, false).await.map(Some),
-            ended => Ok(ended),
+        if let Some(ended) = self.begin_deletion(resource, None).await? {
+            return Ok(Some(ended));
         }
+        if has_objects && kept_until(metadata).is_none() && has_data(&json!(resource)) {
+            self.trash
+                .erase_later(&json!(resource), &self.settings)
+                .await
+                .map_err(ExecuteError::Trash)?;
+        }
+        self.set_finalizer(resource, false).await.map(Some)
     }
 
     /// The steps of a resource that is not deleted, before its own.

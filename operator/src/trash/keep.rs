@@ -64,6 +64,18 @@ impl Trash {
         Ok(Some(deleted))
     }
 
+    /// Stores a resource that has no way back, only to erase its objects when it is gone.
+    pub(crate) async fn erase_later(
+        &self,
+        resource: &Value,
+        settings: &Settings,
+    ) -> kube::Result<()> {
+        let now = SystemClock.now();
+        let mut deleted = Deleted::new(resource, Vec::new(), settings, now);
+        deleted.erase(now);
+        self.insert(&deleted, resource).await
+    }
+
     /// Lets the objects go that an erased stream has read in the folders of the deleted streams from which it was restored.
     pub(crate) async fn erase_origins(
         &self,

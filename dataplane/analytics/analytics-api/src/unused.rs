@@ -1,6 +1,8 @@
 //! Settings that are stored and returned, and have no effect.
 
+use aws_protocol::ApiError;
 use aws_protocol::shapes::{Anything, OneOf, shapes};
+use aws_service::invalid_argument;
 use resources::analytics_app::Runtime;
 use serde::Serialize;
 
@@ -46,14 +48,22 @@ pub(crate) struct UnusedSettings {
 }
 
 impl UnusedSettings {
-    pub(crate) fn store(&self, draft: &mut Draft<'_>) {
-        if self.encryption.as_ref().is_some_and(|it| it.KeyId.is_some()) {
-            tracing::warn!(application = %draft.application.name, "{ENCRYPTION} has no effect: encrypt the volume or the bucket");
+    pub(crate) fn store(&self, draft: &mut Draft<'_>) -> Result<(), ApiError> {
+        // Whoever names a key must not believe that it protects the state.
+        let names_key = |it: &Encryption| {
+            it.KeyId.is_some() || it.KeyType.as_deref() == Some("CUSTOMER_MANAGED_KEY")
+        };
+        if self.encryption.as_ref().is_some_and(names_key) {
+            return Err(invalid_argument(format!(
+                "{ENCRYPTION}: Leat uses no KMS keys, so remove this parameter. The state of an SQL application is encrypted with its \
+                 input stream. For Apache Flink, let the bucket encrypt its objects."
+            )));
         }
         let is_sql = draft.application.spec.runtime == Runtime::Sql;
         draft.set_aws_only(ROLLBACK, self.rollback.as_ref());
         draft.set_aws_only(ENCRYPTION, self.encryption.as_ref());
         draft.set_aws_only(SQL_SNAPSHOTS, self.snapshots.as_ref().filter(|_| is_sql));
+        Ok(())
     }
 
     pub(crate) fn describe(described: Described<'_>) -> UnusedSettings {

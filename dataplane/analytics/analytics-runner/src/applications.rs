@@ -159,7 +159,7 @@ impl Applications {
                 let folder = context
                     .buckets
                     .as_ref()
-                    .and_then(|it| it.folder(application, reported.is_some()));
+                    .and_then(|it| it.folder(application, &context.keys, reported.is_some()));
                 let running = crate::running::start(
                     context,
                     settings.clone(),

@@ -27,15 +27,17 @@ use crate::checkpoint::Manifest;
 use crate::progress::SavedProgress;
 
 const FORMAT: u32 = 1;
+const CHUNKS: &str = "chunks";
 
 /// Reads the current keys for state. The error is a message for people.
 pub type ReadKeys = Arc<dyn Fn() -> Result<Arc<MasterKeys>, String> + Send + Sync>;
 
-/// What applications need to use `spec.checkpointing.s3`.
+/// What applications need to copy their state to a bucket.
 pub struct StateBuckets {
     pub stores: ObjectStores,
     pub tiering: Arc<Tiering>,
-    pub keys: ReadKeys,
+    /// For the applications without `spec.checkpointing.s3`.
+    pub default: Option<BucketLocation>,
     /// True for an application from a backup, which can have state although it has reported no progress.
     pub is_restored: Box<dyn Fn(&Application) -> bool + Send + Sync>,
 }
@@ -95,31 +97,49 @@ struct Chunk {
 }
 
 impl StateBuckets {
-    /// `None` if the application names no bucket.
+    /// `None` if the application has no bucket.
     pub(crate) fn folder(
         &self,
         application: &Application,
+        keys: &ReadKeys,
         has_reported: bool,
     ) -> Option<StateFolder> {
-        let s3 = application.spec.checkpointing.as_ref()?.s3.as_ref();
-        let (bucket, prefix) = Bucket::of_location(s3, None)?;
-        let shared =
-            SharedBucket::new(self.stores.open_for_own_data(&bucket), Arc::clone(&self.tiering));
-        let location = BucketLocation { bucket, prefix: prefix.to_owned() };
+        let s3 = application.spec.checkpointing.as_ref().and_then(|it| it.s3.as_ref());
+        let own = Bucket::of_location(s3, None)
+            .map(|(bucket, prefix)| BucketLocation { bucket, prefix: prefix.to_owned() });
+        let location = own.or_else(|| self.default.clone())?;
+        let shared = SharedBucket::new(
+            self.stores.open_for_own_data(&location.bucket),
+            Arc::clone(&self.tiering),
+        );
         Some(StateFolder {
             folder: Folder::new(
                 shared,
                 &location.folder(application.name.as_str(), application.uid.0),
             ),
-            keys: Arc::clone(&self.keys),
+            keys: Arc::clone(keys),
             has_run: has_reported || (self.is_restored)(application),
         })
     }
 }
 
+/// Deletes the copy of a deleted application.
+///
+/// # Errors
+/// The bucket has failed. The call can be repeated.
+pub async fn erase_state(folder: &Folder) -> Result<(), TierError> {
+    // Unlike a listing of objects, this one is empty for a bucket that does not exist.
+    if folder.subfolders().await?.is_empty() {
+        return Ok(());
+    }
+    folder.delete_roots().await?;
+    let chunks = folder.subfolder(CHUNKS);
+    chunks.delete(&chunks.names().await?).await
+}
+
 impl StateFolder {
     fn chunks(&self) -> Folder {
-        self.folder.subfolder("chunks")
+        self.folder.subfolder(CHUNKS)
     }
 
     fn keys(&self) -> Result<Arc<MasterKeys>, BucketError> {

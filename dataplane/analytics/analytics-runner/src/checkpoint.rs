@@ -41,6 +41,9 @@ pub(crate) struct Manifest {
     /// The results that were delivered. They are further than the state while records are read again.
     pub(crate) progress: SavedProgress,
     pub(crate) files: Vec<u64>,
+    /// The master key of all files, if they are encrypted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) key_id: Option<String>,
     /// The checksum of the file `engine`.
     pub(crate) checksum: u64,
 }

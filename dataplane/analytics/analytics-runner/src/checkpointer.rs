@@ -1,7 +1,6 @@
 //! Takes checkpoints and snapshots when they are due, and writes them in the background.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -17,6 +16,7 @@ use crate::error::RunError;
 use crate::files::AppFiles;
 use crate::progress::{Position, SavedProgress};
 use crate::settings::{Settings, SnapshotSettings};
+use crate::state_files::WorkingFiles;
 use crate::status::StatusReport;
 
 /// The pause after a checkpoint failed.
@@ -48,8 +48,7 @@ struct CheckpointWriter {
     application: String,
     state_hash: u64,
     files: AppFiles,
-    /// The directory with the files of the engine.
-    working: PathBuf,
+    working: Arc<WorkingFiles>,
     status: Arc<StatusReport>,
 }
 
@@ -66,7 +65,7 @@ impl Checkpointer {
     pub(crate) fn new(
         settings: &Settings,
         snapshots: watch::Receiver<SnapshotSettings>,
-        (files, working): (AppFiles, PathBuf),
+        (files, working): (AppFiles, Arc<WorkingFiles>),
         status: Arc<StatusReport>,
         started: UnixMillis,
     ) -> Result<Checkpointer, RunError> {
@@ -136,6 +135,10 @@ impl Checkpointer {
         if self.has_failed { first.max(after_end(RETRY_PAUSE)) } else { first }
     }
 
+    pub(crate) fn is_encrypted(&self) -> bool {
+        self.writer.working.key.is_some()
+    }
+
     /// Waits until the last checkpoint is written.
     pub(crate) async fn wait(&mut self) {
         if let Some(writing) = self.writing.take() {
@@ -177,6 +180,7 @@ impl Checkpointer {
             positions: at.positions.clone(),
             progress: at.progress.clone(),
             files: Vec::new(),
+            key_id: writer.working.key.as_ref().map(|key| key.id.clone()),
             checksum: 0,
         };
         self.writing = Some(spawn_blocking(move || {
@@ -197,13 +201,15 @@ impl CheckpointWriter {
     ) -> Result<(), RunError> {
         let written = checkpoint.write()?;
         let manifest = Manifest { files: written.files.keys().copied().collect(), ..manifest };
-        let AppFiles { checkpoints, snapshots, .. } = &self.files;
+        let engine = match &self.working.key {
+            Some(key) => key.seal(written.bytes)?,
+            None => written.bytes,
+        };
+        let (AppFiles { checkpoints, snapshots, .. }, source) =
+            (&self.files, &self.working.directory);
         if has_checkpoints {
-            let stored = checkpoints.add(
-                Manifest { name: None, ..manifest.clone() },
-                &written.bytes,
-                &self.working,
-            )?;
+            let stored =
+                checkpoints.add(Manifest { name: None, ..manifest.clone() }, &engine, source)?;
             checkpoints.keep_only(Some(&stored))?;
             self.status.metrics.checkpoints.inc();
             self.status.set_checkpoint(manifest.created);
@@ -212,7 +218,7 @@ impl CheckpointWriter {
         if snapshots.list()?.iter().any(|snapshot| snapshot.manifest.name == manifest.name) {
             return Ok(());
         }
-        snapshots.add(manifest.clone(), &written.bytes, &self.working)?;
+        snapshots.add(manifest.clone(), &engine, source)?;
         tracing::info!(
             application = self.application,
             "took the snapshot {name} of an SQL application"

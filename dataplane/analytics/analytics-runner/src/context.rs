@@ -10,7 +10,8 @@ use model::StreamName;
 use resources::analytics_app::ReferenceDataSource;
 use shard::Shards;
 
-use crate::bucket::StateBuckets;
+use crate::app::App;
+use crate::bucket::{ReadKeys, StateBuckets};
 use crate::metrics::Metrics;
 use crate::source::InputSource;
 
@@ -25,6 +26,8 @@ pub struct Context {
     /// Writes to the producers' streams of delivery streams.
     pub delivery_streams: Arc<dyn Streams>,
     pub tables: Arc<dyn ReferenceTables>,
+    /// The keys for the state of applications with encrypted inputs.
+    pub keys: ReadKeys,
     /// `None` where `spec.checkpointing.s3` has no effect.
     pub buckets: Option<StateBuckets>,
     pub metrics: Metrics,
@@ -46,7 +49,11 @@ impl Context {
     }
 
     /// The master key of an input that has, or has had, encrypted records.
-    pub(crate) fn key_of(&self, input: &InputSource) -> Option<String> {
+    pub(crate) fn key_of_inputs(&self, app: &App) -> Option<String> {
+        app.inputs.iter().find_map(|input| self.key_of(&input.source))
+    }
+
+    fn key_of(&self, input: &InputSource) -> Option<String> {
         let (catalog, name) = self.stream_of(input);
         let stream = catalog.get(name)?;
         let current =

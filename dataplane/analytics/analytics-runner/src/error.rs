@@ -32,10 +32,14 @@ pub(crate) enum RunError {
     )]
     ProgressLost { file: PathBuf, delivered_until: String },
     #[error(
-        "spec.checkpointing.s3: the volume has no progress, and the bucket cannot be read: {0}. To go on without the bucket, remove \
-         this field"
+        "the volume has no progress, and the bucket cannot be read: {0}. To go on without this bucket, change spec.checkpointing.s3"
     )]
     Download(#[from] BucketError),
+    #[error(
+        "the state needs the master key {0}, which the key file lacks or has with another value; install the earlier key file. On \
+         Kubernetes, also use the earlier namespace"
+    )]
+    Key(String),
     #[error("spec.snapshots.restore: the snapshot {0} cannot be restored: {1}")]
     Snapshot(String, String),
     #[error(

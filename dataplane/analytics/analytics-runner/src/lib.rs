@@ -52,7 +52,7 @@ pub use app::{Endpoint, Outline, table_warnings, warnings};
 pub use applications::{
     Applications, RunningApplications, StateMemory, check_spec, list_snapshots,
 };
-pub use bucket::{ReadKeys, StateBuckets};
+pub use bucket::{ReadKeys, StateBuckets, erase_state};
 pub use context::{Context, ReferenceTables, TableData};
 pub use files::AppFiles;
 pub use metrics::Metrics;

@@ -2,19 +2,20 @@
 
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
-use std::path::PathBuf;
 use std::sync::Arc;
 
 use analytics::{ERROR_STREAM, Engine, READABLE_STATE_FORMATS, Rows, StateError, StateStorage};
+use encryption::UnwrapError;
 use model::UnixMillis;
 
 use crate::app::App;
 use crate::checkpoint::{Manifest, StoredCheckpoint};
+use crate::context::Context;
 use crate::error::RunError;
 use crate::files::AppFiles;
 use crate::progress::{Position, ReportedProgress, RestoreRequest, SavedProgress, to_signed};
 use crate::settings::Settings;
-use crate::state_files::{WorkingFiles, remove_directory};
+use crate::state_files::{StateKey, WorkingFiles, remove_directory};
 use crate::tables::hash_of;
 
 /// The progress with which a run begins.
@@ -148,8 +149,7 @@ fn fits(manifest: &Manifest, settings: &Settings) -> bool {
 
 pub(crate) struct RecoveredEngine {
     pub(crate) engine: Engine,
-    /// The directory with its files.
-    pub(crate) working: PathBuf,
+    pub(crate) working: Arc<WorkingFiles>,
     /// The engine needs the records from this time on.
     pub(crate) reached: UnixMillis,
     /// The time and the positions of the checkpoint, if there was one.
@@ -160,20 +160,12 @@ pub(crate) struct RecoveredEngine {
 
 /// Creates the engine for a progress that is durable.
 pub(crate) fn recover_engine(
+    context: &Context,
     files: &AppFiles,
     settings: &Settings,
     (app, tables): (&App, &[Rows]),
     progress: &SavedProgress,
 ) -> Result<RecoveredEngine, RunError> {
-    let new_engine = || {
-        let working = Arc::new(WorkingFiles::create(&files.work)?);
-        let engine = Engine::new(
-            &app.application,
-            tables,
-            StateStorage::new(working.clone(), settings.memory_bytes_max),
-        );
-        Ok::<_, RunError>((engine.map_err(RunError::App)?, working))
-    };
     let application = &settings.name;
     let start = app.application.replay_start(to_signed(progress.delivered));
     let replay = UnixMillis(start.map_or(0, |start| u64::try_from(start.time).unwrap_or(0)))
@@ -192,14 +184,24 @@ pub(crate) fn recover_engine(
             "the checkpoint is for other code or a later version of Leat, so an SQL application rebuilds its state"
         );
     }
+    // The state keeps values of an input that was deleted, or that is being restored.
+    let stored_key = newest.as_ref().and_then(|it| it.manifest.key_id.clone());
+    let key = state_key(context, context.key_of_inputs(app).or(stored_key.clone()))?;
+    let new_engine = || {
+        let working = Arc::new(WorkingFiles::create(&files.work, key.clone())?);
+        let storage = StateStorage::new(working.clone(), settings.memory_bytes_max);
+        let engine = Engine::new(&app.application, tables, storage);
+        Ok::<_, RunError>((engine.map_err(RunError::App)?, working))
+    };
     if let Some(checkpoint) = newest {
         let (mut engine, working) = new_engine()?;
-        match restore(&mut engine, &working, &checkpoint) {
+        match restore(&mut engine, &working, &checkpoint, state_key(context, stored_key)?.as_ref())
+        {
             Ok(()) => {
                 files.checkpoints.keep_only(settings.has_checkpoints().then_some(&checkpoint))?;
                 let Manifest { created, reached, positions, .. } = checkpoint.manifest;
                 tracing::info!(application, "an SQL application continues from its checkpoint");
-                let (working, checkpoint) = (working.directory.clone(), Some((created, positions)));
+                let checkpoint = Some((created, positions));
                 return Ok(RecoveredEngine {
                     engine,
                     working,
@@ -208,32 +210,49 @@ pub(crate) fn recover_engine(
                     is_exact: true,
                 });
             }
-            Err(error) if is_damage(&error) => {
+            Err(RunError::State(error)) if is_damage(&error) => {
                 tracing::error!(
                     application,
                     "restoring a checkpoint failed, so an SQL application rebuilds its state: {error}"
                 );
             }
-            Err(error) => return Err(error.into()),
+            Err(error) => return Err(error),
         }
     }
     let (engine, working) = new_engine()?;
     Ok(RecoveredEngine {
         engine,
-        working: working.directory.clone(),
+        working,
         reached: replay,
         checkpoint: None,
         is_exact: replay == UnixMillis(0) || start.is_none_or(|start| start.is_exact),
     })
 }
 
+fn state_key(context: &Context, id: Option<String>) -> Result<Option<StateKey>, RunError> {
+    let Some(id) = id else { return Ok(None) };
+    let keys = (context.keys)().map_err(RunError::App)?;
+    match keys.contains(&id) {
+        true => Ok(Some(StateKey { keys, id })),
+        false => Err(RunError::Key(id)),
+    }
+}
+
+/// A wrong key is no damage: the checkpoint stays until the right one is back.
 fn restore(
     engine: &mut Engine,
     working: &WorkingFiles,
     checkpoint: &StoredCheckpoint,
-) -> Result<(), StateError> {
-    working.adopt(&checkpoint.directory, &checkpoint.manifest.files)?;
-    engine.restore(&checkpoint.read_engine()?, checkpoint.manifest.format)
+    key: Option<&StateKey>,
+) -> Result<(), RunError> {
+    let mut bytes = checkpoint.read_engine()?;
+    if let Some(key) = key {
+        bytes = key
+            .open(&bytes)
+            .map_err(|(UnwrapError::NoSuchKey(id) | UnwrapError::Refused(id))| RunError::Key(id))?;
+    }
+    working.adopt(&checkpoint.directory, &checkpoint.manifest.files, key)?;
+    Ok(engine.restore(&bytes, checkpoint.manifest.format)?)
 }
 
 /// True if another attempt with the same checkpoint would fail, too.

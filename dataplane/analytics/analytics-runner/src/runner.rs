@@ -81,8 +81,8 @@ pub(crate) async fn until_stopped(stopped: &mut watch::Receiver<bool>) {
 /// Why an application ended without an error.
 pub(crate) enum RunEnd {
     Stopped,
-    /// A reference table has new data. The application must be started again.
-    TablesChanged,
+    /// A reference table has new data, or an input has become encrypted. The application must be started again.
+    Outdated,
 }
 
 pub(crate) struct Runner<'a> {
@@ -140,7 +140,9 @@ impl<'a> Runner<'a> {
         // The start of a new application is stored at once, so that it also begins there after a crash.
         block_in_place(|| files.save_progress(&progress))?;
         let RecoveredEngine { engine, working, reached, checkpoint, is_exact } =
-            block_in_place(|| recover_engine(files, settings, (&app, &tables.rows), &progress))?;
+            block_in_place(|| {
+                recover_engine(context, files, settings, (&app, &tables.rows), &progress)
+            })?;
         if !is_exact || reached < progress.repeatable_from {
             progress.producer = None;
         }
@@ -290,13 +292,21 @@ impl<'a> Runner<'a> {
                 }
             }
             drop(step);
+            if self.lacks_key() {
+                break;
+            }
             self.checkpointer.update().await;
             match self.positions.is_some() && self.checkpoint_due_in().is_zero() {
                 true => self.checkpoint().await?,
                 false => self.save_if_due().await?,
             }
         }
-        Ok(RunEnd::TablesChanged)
+        Ok(RunEnd::Outdated)
+    }
+
+    /// True if the state may have values that its files must not show.
+    fn lacks_key(&self) -> bool {
+        !self.checkpointer.is_encrypted() && self.context.key_of_inputs(&self.app).is_some()
     }
 
     fn checkpoint_due_in(&self) -> Duration {
@@ -355,7 +365,7 @@ impl<'a> Runner<'a> {
     fn start_uploads(&mut self) {
         let Some(uploader) = self.uploader.take() else { return };
         let (context, app) = (Arc::clone(self.context), Arc::clone(&self.app));
-        let key_id = move || app.inputs.iter().find_map(|input| context.key_of(&input.source));
+        let key_id = move || context.key_of_inputs(&app);
         self.uploads = Some(uploader.start(&self.settings.name, Arc::clone(self.status), key_id));
     }
 
@@ -379,6 +389,9 @@ impl<'a> Runner<'a> {
     /// Saves the progress, and takes a checkpoint unless a step was interrupted.
     async fn checkpoint(&mut self) -> Result<(), RunError> {
         self.save().await?;
+        if self.lacks_key() {
+            return Ok(());
+        }
         if let (Some(engine), Some(positions)) = (&mut self.engine, &self.positions) {
             let (now, reached) = (self.context.environment.clock.now(), self.reached);
             self.checkpointer

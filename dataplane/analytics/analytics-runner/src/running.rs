@@ -125,7 +125,7 @@ async fn run(parts: RunParts, mut stopped: watch::Receiver<bool>) {
         };
         let error = match ended {
             Ok(RunEnd::Stopped) => return,
-            Ok(RunEnd::TablesChanged) => continue,
+            Ok(RunEnd::Outdated) => continue,
             Err(error) => error,
         };
         report(&parts, &error);

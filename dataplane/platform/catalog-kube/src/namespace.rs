@@ -122,7 +122,9 @@ impl<K: CatalogResource> Namespace<K> {
             PatchParams { field_manager: write_params().field_manager, ..PatchParams::default() };
         // Without the finalizer, the name is free when the call returns.
         let mut finalizers = resource.finalizers().to_vec();
-        finalizers.retain(|it| it != names::FINALIZER || resource.is_erased_by_operator());
+        finalizers.retain(|it| {
+            it != names::FINALIZER || resource.is_erased_by_operator(&self.installation)
+        });
         let patch = json!({"metadata": {
             "resourceVersion": resource.resource_version(),
             "annotations": annotations,

@@ -126,6 +126,13 @@ impl CatalogResource for AnalyticsApp {
         entry.is_deleting
     }
 
+    fn is_erased_by_operator(&self, installation: &resource_rules::Installation) -> bool {
+        resource_rules::tiered_storage::has_state_to_erase(
+            &self.spec,
+            installation.tiered_storage.as_ref(),
+        )
+    }
+
     fn set_deleting(entry: &mut Application) {
         entry.is_deleting = true;
     }

@@ -206,7 +206,7 @@ impl CatalogResource for resources::DeliveryStream {
         entry.phase = DeliveryPhase::Deleting;
     }
 
-    fn is_erased_by_operator(&self) -> bool {
+    fn is_erased_by_operator(&self, _: &resource_rules::Installation) -> bool {
         self.spec.source.as_ref().is_some_and(|source| source.stream.is_some())
     }
 

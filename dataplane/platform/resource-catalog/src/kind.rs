@@ -87,7 +87,7 @@ pub trait CatalogResource:
     fn set_deleting(_: &mut Self::Entry) {}
 
     /// True if the operator has work to do after a deletion that erases the data.
-    fn is_erased_by_operator(&self) -> bool {
+    fn is_erased_by_operator(&self, _: &resource_rules::Installation) -> bool {
         false
     }
 

@@ -53,7 +53,7 @@ impl CatalogResource for AnalyticsSnapshot {
     type Entry = EnhancedSnapshot;
     const STORE: &'static str = "snapshots";
 
-    fn is_erased_by_operator(&self) -> bool {
+    fn is_erased_by_operator(&self, _: &resource_rules::Installation) -> bool {
         true
     }
 

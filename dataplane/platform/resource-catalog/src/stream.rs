@@ -169,7 +169,7 @@ impl CatalogResource for Stream {
         stream.phase = Phase::Deleting;
     }
 
-    fn is_erased_by_operator(&self) -> bool {
+    fn is_erased_by_operator(&self, _: &resource_rules::Installation) -> bool {
         true
     }
 

@@ -15,15 +15,17 @@
 //! failed may be written again with other content. Each start of a shard therefore draws a new salt, which gives it a
 //! batch key of its own to count with.
 //!
-//! A [`FileKey`] encrypts one file outside a log.
+//! A [`FileKey`] encrypts one file outside a log, and a [`FileCipher`] one that is read and written at any offset.
 //!
 //! This crate handles only bytes and keys, not files, shards or streams.
 
+mod file_cipher;
 mod file_key;
 mod keyring;
 mod master;
 mod seal;
 
+pub use file_cipher::FileCipher;
 pub use file_key::FileKey;
 pub use keyring::{DataKey, Keyring};
 pub use master::{KeyFileError, MasterKeys, UnwrapError};

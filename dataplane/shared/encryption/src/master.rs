@@ -116,7 +116,7 @@ impl MasterKeys {
         self.derived("leat: faces")
     }
 
-    /// The keys for the state of SQL applications in buckets. They decrypt no records, and never change either.
+    /// The keys for the state of SQL applications. They decrypt no records, and never change either.
     #[must_use]
     pub fn of_sql_state(&self) -> MasterKeys {
         self.derived("leat: SQL state")

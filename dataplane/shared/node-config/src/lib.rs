@@ -12,9 +12,9 @@ pub const FILE: &str = "node.json";
 /// The entry of the pods' Secret with the credentials of their bindings: Base64 in JSON, by the names of the
 /// administrator's Secrets and of their entries.
 pub const BOUND_SECRETS_FILE: &str = "bound-secrets.json";
-/// The file with the Stream whose objects a Job erases.
-pub const ERASED_STREAM_FILE: &str = "stream.json";
-/// The file with the Secrets that this Stream names, in the form of [`BOUND_SECRETS_FILE`].
+/// The file with the resource whose objects a Job erases.
+pub const ERASED_RESOURCE_FILE: &str = "resource.json";
+/// The file with the Secrets that this resource names, in the form of [`BOUND_SECRETS_FILE`].
 pub const OWN_SECRETS_FILE: &str = "secrets.json";
 /// The entry of the video pods' Secret with the key file for the face collections of their namespace.
 pub const FACE_KEYS_FILE: &str = "face.keys";

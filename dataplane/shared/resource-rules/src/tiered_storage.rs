@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use resources::tiered_storage::TieredStorage;
-use resources::{DeletionPolicy, LeaseTableSpec, Stream};
+use resources::{AnalyticsAppSpec, DeletionPolicy, LeaseTableSpec, Stream};
 use serde::Deserialize;
 
 use crate::bucket_location::BucketLocation;
@@ -75,6 +75,21 @@ impl TierSettings {
             local_bytes: both().find_map(|it| it.local_bytes_per_shard),
         })
     }
+}
+
+/// The part of the installation's default bucket for the state of SQL applications.
+#[must_use]
+pub fn sql_state_default(default: Option<&TieredStorage>) -> Option<TierSettings> {
+    let mut settings = TierSettings::resolve(StreamFields::default(), default)
+        .filter(|it| it.upload_interval.is_some())?;
+    settings.location.prefix.push_str("analytics/");
+    Some(settings)
+}
+
+/// True if the deletion of an application has to erase a folder in the default bucket.
+#[must_use]
+pub fn has_state_to_erase(app: &AnalyticsAppSpec, default: Option<&TieredStorage>) -> bool {
+    app.sql.is_some() && sql_state_default(default).is_some_and(|it| !it.retains_objects)
 }
 
 /// Refuses the tiered storage of a stream that would have no effect, because no bucket is named.

@@ -21,6 +21,7 @@ use kube::Api;
 use model::{Clock, SystemClock};
 use resource_catalog::Application;
 use resource_rules::identity::Identified;
+use resource_rules::tiered_storage::sql_state_default;
 use resource_rules::{deletion, names};
 use resources::AnalyticsApp;
 use resources::analytics_app::{AppProgress, ReferenceDataSource};
@@ -68,7 +69,7 @@ pub(crate) async fn run(args: DeliveryArgs) -> anyhow::Result<()> {
     let buckets = StateBuckets {
         stores: pod.stores(),
         tiering: crate::tiers::tiering(Budgets::of_pod(), &mut pod.registry),
-        keys: Arc::new(move || read_keys(&key_file).map_err(|error| format!("{error:#}"))),
+        default: sql_state_default(pod.args.pod.default_tier().as_ref()).map(|it| it.location),
         is_restored: Box::new(move |application| restored.is_restored(application)),
     };
     let context = analytics_runner::Context {
@@ -81,6 +82,7 @@ pub(crate) async fn run(args: DeliveryArgs) -> anyhow::Result<()> {
             config_maps: Api::namespaced(pod.client.clone(), pod.namespace()),
             stores: Arc::clone(&pod.context.stores),
         }),
+        keys: Arc::new(move || read_keys(&key_file).map_err(|error| format!("{error:#}"))),
         buckets: Some(buckets),
         metrics: analytics_runner::Metrics::register(&mut pod.registry),
         region: pod.context.region.clone(),

@@ -149,6 +149,16 @@ async fn the_default_bucket_of_the_chart_serves_existing_streams_and_warm_storag
     fixture.erase("leasetable/leases");
     wait("the deletion of the copy", READY_MAX, || Ok((!has_copy()?).then_some(()))).unwrap();
 
+    let app = "{apiVersion: leat.dev/v1alpha1, kind: AnalyticsApp, metadata: {name: sums}, spec: {runtime: SQL, sql: {code: \
+        'CREATE STREAM O (N INT); CREATE PUMP P AS INSERT INTO O SELECT STREAM N FROM I_001;', inputs: [{namePrefix: I, \
+        stream: {name: views}, schema: {format: {csv: {}}, columns: [{name: 'N', sqlType: INT}]}}]}}}";
+    let has_state =
+        || anyhow::Ok(s3.keys("lake")?.iter().any(|key| key.contains("/analytics/sums-")));
+    fixture.namespace.apply(app).unwrap();
+    wait("the copy of the state", READY_MAX, || Ok(has_state()?.then_some(()))).unwrap();
+    fixture.erase("aapp/sums");
+    wait("the deletion of the state", READY_MAX, || Ok((!has_state()?).then_some(()))).unwrap();
+
     let video = "{apiVersion: leat.dev/v1alpha1, kind: VideoStream, metadata: {name: archive}, spec: {pool: all, \
         retentionHours: 1, retentionSizeMiB: 64, warmStorage: {}, encryption: {keyId: alias/aws/kinesis}}}";
     fixture.namespace.apply(video).unwrap();

@@ -1,12 +1,13 @@
-//! The Job that deletes the objects of a stream that is gone. Its pod has the identity and the settings of the stream's pods.
+//! The Job that deletes the objects of a resource that is gone. Its pod has the identity and the settings of the resource's pods.
 
 use std::collections::BTreeSet;
 
 use k8s_openapi::api::batch::v1::{Job, JobSpec};
 use k8s_openapi::api::core::v1::{Container, PodSpec, PodTemplateSpec, ServiceAccount};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
-use resources::Stream;
 use resources::pods::PodSettings;
+use serde::Deserialize;
+use serde_json::Value;
 
 use super::stateful_set::{SECRET_DIR, pod, pod_metadata};
 use super::{Evictions, NodeSet, Settings, access};
@@ -15,10 +16,10 @@ use crate::labels::{PodRole, component_labels};
 /// The pod retries until the bucket works, or until this time is over.
 const DEADLINE_SECONDS: i64 = 24 * 3600;
 
-/// `namespace` is that of the stream, or Leat's own if that is gone. The pod mounts the Secret [`super::secret_name`].
+/// `namespace` is that of the resource, or Leat's own if that is gone. The pod mounts the Secret [`super::secret_name`].
 #[must_use]
-pub fn erase_job(stream: &Stream, name: &str, namespace: &str, settings: &Settings) -> Job {
-    let set = node_set(stream, name, namespace, settings);
+pub fn erase_job(resource: &Value, name: &str, namespace: &str, settings: &Settings) -> Job {
+    let set = node_set(resource, name, namespace, settings);
     let mut pod = pod(&set, settings);
     let mut container = pod.containers.remove(0);
     pod.volumes.iter_mut().for_each(|all| all.retain(|it| it.name == "secret"));
@@ -53,13 +54,13 @@ pub fn erase_job(stream: &Stream, name: &str, namespace: &str, settings: &Settin
 /// The service account of the pod of [`erase_job`].
 #[must_use]
 pub fn erase_job_account(
-    stream: &Stream,
+    resource: &Value,
     name: &str,
     namespace: &str,
     settings: &Settings,
 ) -> ServiceAccount {
     let mut account =
-        access::service_account(&node_set(stream, name, namespace, settings), settings);
+        access::service_account(&node_set(resource, name, namespace, settings), settings);
     account.metadata =
         ObjectMeta { annotations: account.metadata.annotations, ..metadata(name, namespace) };
     account
@@ -74,19 +75,18 @@ fn metadata(name: &str, namespace: &str) -> ObjectMeta {
     }
 }
 
-fn node_set(stream: &Stream, name: &str, namespace: &str, settings: &Settings) -> NodeSet {
+fn node_set(resource: &Value, name: &str, namespace: &str, settings: &Settings) -> NodeSet {
+    let home = resource["metadata"]["namespace"].as_str().unwrap_or_default();
     // The settings of a user must not decide about a pod in another namespace.
-    let own = stream
-        .spec
-        .pods
-        .clone()
-        .filter(|_| stream.metadata.namespace.as_deref() == Some(namespace));
-    let own = own.unwrap_or_default();
+    let own = PodSettings::deserialize(&resource["spec"]["pods"])
+        .ok()
+        .filter(|_| home == namespace)
+        .unwrap_or_default();
     NodeSet {
         role: PodRole::Stream,
         name: name.to_owned(),
         // It decides on the bindings.
-        namespace: stream.metadata.namespace.clone().unwrap_or_default(),
+        namespace: home.to_owned(),
         owners: Vec::new(),
         pods: 1,
         has_replicas: false,
@@ -98,7 +98,7 @@ fn node_set(stream: &Stream, name: &str, namespace: &str, settings: &Settings) -
         volume_owner: None,
         secrets: BTreeSet::new(),
         config_maps: BTreeSet::new(),
-        // The stream's image may be too old for the command.
+        // The resource's image may be too old for the command.
         settings: PodSettings {
             image: Some(settings.image.clone()),
             seccomp_profile: Some("RuntimeDefault".to_owned()),

@@ -197,7 +197,9 @@ impl Request {
         for option in self.CloudWatchLoggingOptions.iter().flatten() {
             logging::add(&mut draft, option);
         }
-        self.ApplicationConfiguration.iter().for_each(|given| given.unused().store(&mut draft));
+        self.ApplicationConfiguration
+            .iter()
+            .try_for_each(|given| given.unused().store(&mut draft))?;
         if draft.application.spec.runtime == Runtime::Sql {
             self.sql().add_to(&mut draft)?;
         } else if let Some(given) = &self.ApplicationConfiguration {

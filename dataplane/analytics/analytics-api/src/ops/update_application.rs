@@ -142,7 +142,7 @@ impl Request {
         }
         let configuration = self.ApplicationConfigurationUpdate.as_ref();
         let code = configuration.and_then(|it| it.ApplicationCodeConfigurationUpdate.as_ref());
-        configuration.iter().for_each(|given| given.unused().store(draft));
+        configuration.iter().try_for_each(|given| given.unused().store(draft))?;
         if draft.application.spec.runtime == Runtime::Flink {
             return self.apply_to_flink(service, draft, code);
         }

@@ -87,6 +87,7 @@ impl Site {
             positions: BTreeMap::new(),
             progress,
             files: vec![3],
+            key_id: None,
             checksum: 0,
         };
         let stored = files.checkpoints.add(manifest.clone(), SECRET, &files.work).unwrap();

@@ -89,8 +89,9 @@ impl Uploader {
             loop {
                 let is_last = *stopped.borrow_and_update();
                 let error = self.upload(&key_id).await.err();
-                let error =
-                    error.map(|it| format!("spec.checkpointing.s3: an upload failed: {it}"));
+                let error = error.map(|it| {
+                    format!("the state is not in its bucket, because an upload failed: {it}")
+                });
                 error.iter().for_each(|error| tracing::error!(application = name, "{error}"));
                 let pause = if error.is_some() { RETRY_PAUSE } else { INTERVAL_MAX };
                 status.set_upload_error(error);
