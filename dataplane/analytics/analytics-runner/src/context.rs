@@ -10,7 +10,6 @@ use model::StreamName;
 use resources::analytics_app::ReferenceDataSource;
 use shard::Shards;
 
-use crate::app::App;
 use crate::bucket::{ReadKeys, StateBuckets};
 use crate::metrics::Metrics;
 use crate::source::InputSource;
@@ -49,11 +48,7 @@ impl Context {
     }
 
     /// The master key of an input that has, or has had, encrypted records.
-    pub(crate) fn key_of_inputs(&self, app: &App) -> Option<String> {
-        app.inputs.iter().find_map(|input| self.key_of(&input.source))
-    }
-
-    fn key_of(&self, input: &InputSource) -> Option<String> {
+    pub(crate) fn key_of(&self, input: &InputSource) -> Option<String> {
         let (catalog, name) = self.stream_of(input);
         let stream = catalog.get(name)?;
         let current =

@@ -186,7 +186,7 @@ pub(crate) fn recover_engine(
     }
     // The state keeps values of an input that was deleted, or that is being restored.
     let stored_key = newest.as_ref().and_then(|it| it.manifest.key_id.clone());
-    let key = state_key(context, context.key_of_inputs(app).or(stored_key.clone()))?;
+    let key = state_key(context, key_of_inputs(context, app).or(stored_key.clone()))?;
     let new_engine = || {
         let working = Arc::new(WorkingFiles::create(&files.work, key.clone())?);
         let storage = StateStorage::new(working.clone(), settings.memory_bytes_max);
@@ -227,6 +227,11 @@ pub(crate) fn recover_engine(
         checkpoint: None,
         is_exact: replay == UnixMillis(0) || start.is_none_or(|start| start.is_exact),
     })
+}
+
+/// The master key of the first input that has, or has had, encrypted records.
+pub(crate) fn key_of_inputs(context: &Context, app: &App) -> Option<String> {
+    app.inputs.iter().find_map(|input| context.key_of(&input.source))
 }
 
 fn state_key(context: &Context, id: Option<String>) -> Result<Option<StateKey>, RunError> {

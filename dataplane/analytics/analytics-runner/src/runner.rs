@@ -25,7 +25,9 @@ use crate::input::InputProcessor;
 use crate::output::Target;
 use crate::previous::{ExpectedOutputs, REPLACEMENT_WAIT};
 use crate::progress::{Position, ReportedProgress, SavedProgress, to_signed};
-use crate::recovery::{RecoveredEngine, StartingPoint, recover_engine, starting_point};
+use crate::recovery::{
+    RecoveredEngine, StartingPoint, key_of_inputs, recover_engine, starting_point,
+};
 use crate::results::{ResultNumber, Results};
 use crate::settings::{Settings, SnapshotSettings};
 use crate::source::{InputReader, Resume};
@@ -306,7 +308,7 @@ impl<'a> Runner<'a> {
 
     /// True if the state may have values that its files must not show.
     fn lacks_key(&self) -> bool {
-        !self.checkpointer.is_encrypted() && self.context.key_of_inputs(&self.app).is_some()
+        !self.checkpointer.is_encrypted() && key_of_inputs(self.context, &self.app).is_some()
     }
 
     fn checkpoint_due_in(&self) -> Duration {
@@ -365,7 +367,7 @@ impl<'a> Runner<'a> {
     fn start_uploads(&mut self) {
         let Some(uploader) = self.uploader.take() else { return };
         let (context, app) = (Arc::clone(self.context), Arc::clone(&self.app));
-        let key_id = move || context.key_of_inputs(&app);
+        let key_id = move || key_of_inputs(&context, &app);
         self.uploads = Some(uploader.start(&self.settings.name, Arc::clone(self.status), key_id));
     }
 

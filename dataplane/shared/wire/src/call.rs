@@ -381,7 +381,7 @@ impl Call {
 }
 
 pub(crate) fn decode(kind: u8, mut body: Bytes) -> Result<Call, DecodeError> {
-    if !(kind::HELLO..=kind::GET_TAIL_BYTES).contains(&kind) {
+    if !(kind::HELLO..=kind::UPLOAD).contains(&kind) {
         return Err(DecodeError::Kind(kind));
     }
     let call = decode_body(kind, &mut body);
