@@ -1984,6 +1984,10 @@ spec:
                     format: uint64
                     minimum: 0.0
                     type: integer
+                  bucketError:
+                    description: Why the bucket lacks the newest state. The application continues.
+                    nullable: true
+                    type: string
                   deliveredUntil:
                     description: The time until which all results were delivered, RFC 3339.
                     format: date-time

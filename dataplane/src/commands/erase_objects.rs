@@ -86,7 +86,7 @@ pub(crate) async fn run(args: EraseObjectsArgs) -> anyhow::Result<()> {
         crate::tiers::tiering(budgets, registry),
     );
     let folder = Folder::new(bucket, &location.folder(app.name.as_str(), app.uid.0));
-    while let Err(error) = analytics_runner::erase_state(&folder).await {
+    while let Err(error) = analytics_runner::erase_state(&folder, &app).await {
         tracing::warn!(%error, "deleting {folder} failed, will retry");
         tokio::time::sleep(RETRY_PAUSE).await;
     }

@@ -122,8 +122,10 @@ async fn is_folder_unused(parts: &ControllerParts, deleted: &Deleted) -> kube::R
         let (origin, topology) =
             (deleted.origin_in(live)?, Topology::of(live.status.as_ref()?).ok()??);
         let tier = TierSettings::of(live, parts.settings.tiered_storage.as_ref())?;
+        // A table imports its folder later, and its shard never expires.
         Some(
             !tier.retains_objects
+                && !live.stores_table()
                 && topology.shards.shards().iter().all(|it| origin.next_shard <= it.id.0),
         )
     };
@@ -233,6 +235,18 @@ async fn finish_restore(parts: &ControllerParts, entry: &mut Entry) -> Waits {
         if !has_origin && entry.resource()?["status"]["phase"] != "CREATING" {
             return fail(parts, entry, "the new stream has begun without the records").await;
         }
+    }
+    let age = SystemClock.now().since(UnixMillis(entry.state.deleted_ms));
+    if entry.state.kind == "AnalyticsApp"
+        && !live.data["spec"]["pool"].is_null()
+        && parts.settings.keep_deleted < age
+    {
+        return fail(
+            parts,
+            entry,
+            "the application is back, but its state on the volume of the pool may have expired",
+        )
+        .await;
     }
     let kept = trash.kept(&entry.state).await?;
     // With its own policy, a volume without a claim would be deleted.

@@ -49,6 +49,9 @@ pub(crate) struct StateFolder {
     keys: ReadKeys,
     /// A new application does not wait for its bucket.
     has_run: bool,
+    /// The creation time of the resource, in which an application differs from its copies.
+    writer: u64,
+    is_default: bool,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -65,6 +68,10 @@ pub(crate) enum BucketError {
         "another process has taken over {0}; stop one of the applications, and restart the other"
     )]
     TakenOver(String),
+    #[error(
+        "another copy of the application writes to {0}; stop that one, or give this one its own spec.checkpointing.s3"
+    )]
+    InUse(String),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -72,6 +79,9 @@ struct Root {
     format: u32,
     /// Increases with each run of the application, so that a pod on a lost node cannot replace a newer root.
     run: u64,
+    /// See [`StateFolder::writer`].
+    #[serde(default)]
+    writer: Option<u64>,
     progress: SavedProgress,
     checkpoint: Option<Uploaded>,
     snapshots: Vec<Uploaded>,
@@ -107,6 +117,7 @@ impl StateBuckets {
         let s3 = application.spec.checkpointing.as_ref().and_then(|it| it.s3.as_ref());
         let own = Bucket::of_location(s3, None)
             .map(|(bucket, prefix)| BucketLocation { bucket, prefix: prefix.to_owned() });
+        let is_default = own.is_none();
         let location = own.or_else(|| self.default.clone())?;
         let shared = SharedBucket::new(
             self.stores.open_for_own_data(&location.bucket),
@@ -119,17 +130,23 @@ impl StateBuckets {
             ),
             keys: Arc::clone(keys),
             has_run: has_reported || (self.is_restored)(application),
+            writer: application.created.0,
+            is_default,
         })
     }
 }
 
-/// Deletes the copy of a deleted application.
+/// Deletes the copy of a deleted application, unless the application goes on in another cluster.
 ///
 /// # Errors
 /// The bucket has failed. The call can be repeated.
-pub async fn erase_state(folder: &Folder) -> Result<(), TierError> {
+pub async fn erase_state(folder: &Folder, application: &Application) -> Result<(), TierError> {
     // Unlike a listing of objects, this one is empty for a bucket that does not exist.
     if folder.subfolders().await?.is_empty() {
+        return Ok(());
+    }
+    let root = folder.read_root().await?.and_then(|it| serde_json::from_slice::<Root>(&it).ok());
+    if root.is_some_and(|it| it.is_of_other_than(application.created.0)) {
         return Ok(());
     }
     folder.delete_roots().await?;
@@ -154,6 +171,10 @@ impl StateFolder {
 }
 
 impl Root {
+    fn is_of_other_than(&self, writer: u64) -> bool {
+        self.writer.is_some_and(|it| it != writer)
+    }
+
     fn all(&self) -> impl Iterator<Item = &Uploaded> {
         self.snapshots.iter().chain(&self.checkpoint)
     }

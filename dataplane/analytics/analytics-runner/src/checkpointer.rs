@@ -135,8 +135,8 @@ impl Checkpointer {
         if self.has_failed { first.max(after_end(RETRY_PAUSE)) } else { first }
     }
 
-    pub(crate) fn is_encrypted(&self) -> bool {
-        self.writer.working.key.is_some()
+    pub(crate) fn key_id(&self) -> Option<String> {
+        Some(self.writer.working.key.as_ref()?.id.clone())
     }
 
     /// Waits until the last checkpoint is written.
@@ -180,7 +180,7 @@ impl Checkpointer {
             positions: at.positions.clone(),
             progress: at.progress.clone(),
             files: Vec::new(),
-            key_id: writer.working.key.as_ref().map(|key| key.id.clone()),
+            key_id: self.key_id(),
             checksum: 0,
         };
         self.writing = Some(spawn_blocking(move || {

@@ -32,7 +32,7 @@ pub(crate) enum RunError {
     )]
     ProgressLost { file: PathBuf, delivered_until: String },
     #[error(
-        "the volume has no progress, and the bucket cannot be read: {0}. To go on without this bucket, change spec.checkpointing.s3"
+        "the volume has no progress, and the bucket cannot be read: {0}. To begin anew, remove any spec.checkpointing.s3, and set spec.resetTime"
     )]
     Download(#[from] BucketError),
     #[error(

@@ -150,6 +150,8 @@ fn fits(manifest: &Manifest, settings: &Settings) -> bool {
 pub(crate) struct RecoveredEngine {
     pub(crate) engine: Engine,
     pub(crate) working: Arc<WorkingFiles>,
+    /// The result of [`key_of_inputs`] from which the key of the files follows.
+    pub(crate) input_key: Option<String>,
     /// The engine needs the records from this time on.
     pub(crate) reached: UnixMillis,
     /// The time and the positions of the checkpoint, if there was one.
@@ -186,7 +188,14 @@ pub(crate) fn recover_engine(
     }
     // The state keeps values of an input that was deleted, or that is being restored.
     let stored_key = newest.as_ref().and_then(|it| it.manifest.key_id.clone());
-    let key = state_key(context, key_of_inputs(context, app).or(stored_key.clone()))?;
+    let input_key = key_of_inputs(context, app);
+    let key = match state_key(context, input_key.clone().or(stored_key.clone())) {
+        // A stream keeps the id of a key that it no longer needs.
+        Err(RunError::Key(_)) => {
+            (context.keys)().ok().map(|keys| StateKey { id: keys.first_id().to_owned(), keys })
+        }
+        key => key?,
+    };
     let new_engine = || {
         let working = Arc::new(WorkingFiles::create(&files.work, key.clone())?);
         let storage = StateStorage::new(working.clone(), settings.memory_bytes_max);
@@ -205,6 +214,7 @@ pub(crate) fn recover_engine(
                 return Ok(RecoveredEngine {
                     engine,
                     working,
+                    input_key,
                     reached,
                     checkpoint,
                     is_exact: true,
@@ -223,6 +233,7 @@ pub(crate) fn recover_engine(
     Ok(RecoveredEngine {
         engine,
         working,
+        input_key,
         reached: replay,
         checkpoint: None,
         is_exact: replay == UnixMillis(0) || start.is_none_or(|start| start.is_exact),

@@ -83,7 +83,7 @@ pub(crate) async fn until_stopped(stopped: &mut watch::Receiver<bool>) {
 /// Why an application ended without an error.
 pub(crate) enum RunEnd {
     Stopped,
-    /// A reference table has new data, or an input has become encrypted. The application must be started again.
+    /// A reference table has new data, or an input has a new key. The application must be started again.
     Outdated,
 }
 
@@ -102,6 +102,7 @@ pub(crate) struct Runner<'a> {
     inputs: InputEvents,
     targets: Arc<[Target]>,
     checkpointer: Checkpointer,
+    input_key: Option<String>,
     /// It starts with the first step, because only then the inputs are known to exist, and whether they are encrypted.
     uploader: Option<Uploader>,
     uploads: Option<Uploads>,
@@ -124,8 +125,9 @@ impl<'a> Runner<'a> {
     pub(crate) async fn new(parts: &'a RunParts) -> Result<Runner<'a>, RunError> {
         let RunParts { context, settings, files, status, reported, .. } = parts;
         let (name, sql) = (&settings.name, &settings.sql);
+        let is_reset = reported.as_ref().is_some_and(|it| it.reset_time != settings.reset_time);
         if let Some(folder) = &parts.folder
-            && Box::pin(download(folder, files, settings.reset_time.as_ref())).await?
+            && Box::pin(download(folder, files, settings.reset_time.as_ref(), is_reset)).await?
         {
             tracing::info!(
                 application = name,
@@ -141,7 +143,7 @@ impl<'a> Runner<'a> {
         let mut progress = point.into_progress(settings, &app, tables.hash);
         // The start of a new application is stored at once, so that it also begins there after a crash.
         block_in_place(|| files.save_progress(&progress))?;
-        let RecoveredEngine { engine, working, reached, checkpoint, is_exact } =
+        let RecoveredEngine { engine, working, input_key, reached, checkpoint, is_exact } =
             block_in_place(|| {
                 recover_engine(context, files, settings, (&app, &tables.rows), &progress)
             })?;
@@ -215,6 +217,7 @@ impl<'a> Runner<'a> {
             inputs: inputs.start(),
             targets,
             checkpointer,
+            input_key,
             uploader: parts.folder.clone().map(|folder| Uploader::new(folder, files.clone())),
             uploads: None,
             progress,
@@ -306,9 +309,9 @@ impl<'a> Runner<'a> {
         Ok(RunEnd::Outdated)
     }
 
-    /// True if the state may have values that its files must not show.
+    /// True if the inputs have got a key since the start, which the files of this run do not have.
     fn lacks_key(&self) -> bool {
-        !self.checkpointer.is_encrypted() && key_of_inputs(self.context, &self.app).is_some()
+        key_of_inputs(self.context, &self.app).is_some_and(|id| Some(id) != self.input_key)
     }
 
     fn checkpoint_due_in(&self) -> Duration {
@@ -335,6 +338,7 @@ impl<'a> Runner<'a> {
             event = self.inputs.next() => event,
         };
         match event {
+            InputEvent::Step(_) if self.lacks_key() => {}
             InputEvent::Step(mut step) => {
                 // A step must end where the results from before a restart end.
                 if self.progress.delivered <= self.reached {
@@ -366,8 +370,7 @@ impl<'a> Runner<'a> {
 
     fn start_uploads(&mut self) {
         let Some(uploader) = self.uploader.take() else { return };
-        let (context, app) = (Arc::clone(self.context), Arc::clone(&self.app));
-        let key_id = move || key_of_inputs(&context, &app);
+        let key_id = self.checkpointer.key_id();
         self.uploads = Some(uploader.start(&self.settings.name, Arc::clone(self.status), key_id));
     }
 
@@ -425,6 +428,7 @@ impl<'a> Runner<'a> {
         while can_overlap
             && start.elapsed() < OVERLAP_MAX
             && !*stopped.borrow()
+            && !self.lacks_key()
             && let Some(mut next) = self.inputs.take_waiting_step()
         {
             self.merge_if_few_results(&mut next);

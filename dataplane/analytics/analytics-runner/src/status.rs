@@ -39,6 +39,7 @@ pub struct Status {
     pub late: u64,
     /// Why the application does not go on, why its last checkpoint or upload failed, or why an output receives nothing.
     pub error: Option<String>,
+    pub upload_error: Option<String>,
 }
 
 /// Without the fields about pods, versions and snapshots.
@@ -60,6 +61,7 @@ impl From<Status> for AppProgress {
             last_refusal: status.last_refusal.map(|(_, reason)| reason),
             late: status.late,
             last_error: status.error,
+            bucket_error: status.upload_error,
             watermark: status.watermark,
             last_checkpoint_time: status.last_checkpoint,
             ..AppProgress::default()
@@ -183,7 +185,8 @@ impl StatusReport {
             refused: metrics.refused.get(),
             last_refusal: self.last_refusal.lock().unwrap_or_else(PoisonError::into_inner).clone(),
             late: metrics.late.get(),
-            error: [&self.error, &self.checkpoint_error, &self.upload_error, &self.unused_outputs]
+            upload_error: error(&self.upload_error),
+            error: [&self.error, &self.checkpoint_error, &self.unused_outputs]
                 .into_iter()
                 .find_map(error),
         }

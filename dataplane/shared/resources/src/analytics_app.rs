@@ -474,6 +474,10 @@ pub struct AppProgress {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_error: Option<String>,
 
+    /// Why the bucket lacks the newest state. The application continues.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub bucket_error: Option<String>,
+
     /// The time before which no further row is expected, RFC 3339. With tables that have an event
     /// time, it is that of the slowest one.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -151,6 +151,7 @@ impl Worker for SqlApplications {
             delivered_until,
             reset_time,
             last_error: shortened(progress.last_error),
+            bucket_error: shortened(progress.bucket_error),
             snapshots: list_snapshots(&self.directory, application),
             ..progress
         })
@@ -159,7 +160,8 @@ impl Worker for SqlApplications {
     fn state(it: &AppProgress) -> Value {
         let began = it.delivered_until.as_ref().map(|_| [&it.reset_time]);
         let version = (it.observed_generation, it.application_version);
-        json!([version, it.is_running, it.is_starting, began, it.last_error, it.snapshots])
+        let errors = [&it.last_error, &it.bucket_error];
+        json!([version, it.is_running, it.is_starting, began, errors, it.snapshots])
     }
 
     fn to_status(progress: &AppProgress) -> Value {

@@ -226,6 +226,9 @@ fn condition_states(
     };
     let health = match error {
         Some(error) => degraded(reasons::APPLICATION_WAITS, error),
+        None if let Some(error) = progress.and_then(|it| it.bucket_error.clone()) => {
+            degraded(reasons::BUCKET_FAILS, error)
+        }
         None => pods.health(set.role, &set.settings),
     };
     [accepted(), ready, pods.progressing(is_applying), health]

@@ -23,11 +23,20 @@ pub(crate) async fn download(
     folder: &StateFolder,
     files: &AppFiles,
     reset_time: Option<&String>,
+    is_reset: bool,
 ) -> Result<bool, BucketError> {
     if !folder.has_run || files.progress.try_exists()? {
         return Ok(false);
     }
-    let Some(root) = folder.read_root().await? else { return Ok(false) };
+    let root = match folder.read_root().await {
+        // Nobody has chosen this bucket for the application, so it must not prevent a reset.
+        Err(error) if is_reset && folder.is_default => {
+            tracing::warn!(%error, "an SQL application begins anew without the snapshots in the default bucket");
+            None
+        }
+        root => root?,
+    };
+    let Some(root) = root else { return Ok(false) };
     // With the progress from before a reset, the application would carry out the reset again, and skip records.
     let is_current = root.progress.reset_time.as_ref() == reset_time;
     let snapshots = root.snapshots.iter().map(|it| (&files.snapshots, it));

@@ -54,6 +54,8 @@ impl Site {
                 folder: Folder::new(bucket, "app"),
                 keys: new_keys(),
                 has_run: true,
+                writer: 1,
+                is_default: false,
             },
         }
     }
@@ -102,16 +104,12 @@ impl Site {
 
     async fn assert_restores(&self, original: &AppFiles) {
         let copy = self.volume(&format!("copy-{}", files_in(self.directory.path()).len()));
-        assert!(download(&self.folder, &copy, None).await.unwrap());
+        assert!(download(&self.folder, &copy, None, false).await.unwrap());
         assert!(contents(&copy.checkpoints) == contents(&original.checkpoints));
         assert!(contents(&copy.snapshots) == contents(&original.snapshots));
         assert_eq!(copy.load_progress().unwrap(), original.load_progress().unwrap());
-        assert!(!download(&self.folder, &copy, None).await.unwrap(), "the volume counts");
+        assert!(!download(&self.folder, &copy, None, false).await.unwrap(), "the volume counts");
     }
-}
-
-fn plain() -> Option<String> {
-    None
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -124,20 +122,20 @@ async fn only_new_chunks_are_uploaded_and_unused_ones_are_deleted() {
         chunks.max_by_key(fs::Metadata::len).unwrap().ino()
     };
     site.checkpoint(&files, &vec![1; (4 << 20) + 1], Some("monday"));
-    uploader.upload(plain).await.unwrap();
+    uploader.upload(None).await.unwrap();
     site.assert_restores(&files).await;
 
     let before = inode_of_largest();
     site.checkpoint(&files, b"more", None);
     files.delete_snapshots(&["monday".to_owned()]).unwrap();
-    uploader.upload(plain).await.unwrap();
+    uploader.upload(None).await.unwrap();
     assert_eq!((site.chunks().len(), inode_of_largest()), (3, before));
     site.assert_restores(&files).await;
 
     // The first upload notices the loss.
     site.chunks().iter().for_each(|chunk| fs::remove_file(chunk).unwrap());
-    uploader.upload(plain).await.unwrap();
-    uploader.upload(plain).await.unwrap();
+    uploader.upload(None).await.unwrap();
+    uploader.upload(None).await.unwrap();
     site.assert_restores(&files).await;
 }
 
@@ -149,17 +147,17 @@ async fn state_is_encrypted_again_when_an_input_is_and_needs_the_key() {
     let is_readable =
         |chunk: &PathBuf| fs::read(chunk).unwrap().windows(SECRET.len()).any(|it| it == SECRET);
     site.checkpoint(&files, SECRET, Some("monday"));
-    uploader.upload(plain).await.unwrap();
+    uploader.upload(None).await.unwrap();
     assert!(site.chunks().iter().all(is_readable));
-    uploader.upload(|| Some("alias/aws/kinesis".to_owned())).await.unwrap();
+    uploader.upload(Some("alias/aws/kinesis".to_owned())).await.unwrap();
     assert!(!site.chunks().iter().any(is_readable));
-    Uploader::new(site.folder.clone(), files.clone()).upload(plain).await.unwrap();
+    Uploader::new(site.folder.clone(), files.clone()).upload(None).await.unwrap();
     assert!(!site.chunks().iter().any(is_readable), "it stays encrypted");
     site.assert_restores(&files).await;
 
     let (folder, copy) =
         (StateFolder { keys: new_keys(), ..site.folder.clone() }, site.volume("other"));
-    let error = download(&folder, &copy, None).await.unwrap_err().to_string();
+    let error = download(&folder, &copy, None, false).await.unwrap_err().to_string();
     assert!(error.contains("install the earlier key file") && !copy.progress.exists(), "{error}");
 }
 
@@ -168,12 +166,12 @@ async fn a_damaged_chunk_or_an_earlier_reset_leaves_no_progress() {
     let site = Site::new();
     let (files, copy) = (site.volume("first"), site.volume("second"));
     site.checkpoint(&files, SECRET, Some("monday"));
-    Uploader::new(site.folder.clone(), files.clone()).upload(plain).await.unwrap();
-    assert!(!download(&site.folder, &copy, Some(&"later".to_owned())).await.unwrap());
+    Uploader::new(site.folder.clone(), files.clone()).upload(None).await.unwrap();
+    assert!(!download(&site.folder, &copy, Some(&"later".to_owned()), false).await.unwrap());
     assert!(contents(&copy.snapshots) == contents(&files.snapshots) && !copy.progress.exists());
 
     fs::write(&site.chunks()[0], SECRET.iter().map(|it| it ^ 1).collect::<Vec<_>>()).unwrap();
-    let error = download(&site.folder, &copy, None).await.unwrap_err().to_string();
+    let error = download(&site.folder, &copy, None, false).await.unwrap_err().to_string();
     assert!(error.contains("is damaged") && !copy.progress.exists(), "{error}");
 }
 
@@ -183,12 +181,28 @@ async fn a_pod_on_a_lost_node_neither_replaces_nor_deletes_the_state_of_its_succ
     let (old, new) = (site.volume("old"), site.volume("new"));
     let mut lost = Uploader::new(site.folder.clone(), old.clone());
     site.checkpoint(&old, b"one", None);
-    lost.upload(plain).await.unwrap();
+    lost.upload(None).await.unwrap();
     site.checkpoint(&new, b"one, two", None);
-    Uploader::new(site.folder.clone(), new.clone()).upload(plain).await.unwrap();
+    Uploader::new(site.folder.clone(), new.clone()).upload(None).await.unwrap();
     for _ in 0..3 {
         site.checkpoint(&old, b" and more", None);
-        assert!(matches!(lost.upload(plain).await, Err(BucketError::TakenOver(_))));
+        assert!(matches!(lost.upload(None).await, Err(BucketError::TakenOver(_))));
     }
     site.assert_restores(&new).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_copy_in_another_cluster_leaves_the_folder_to_an_original_that_runs() {
+    let site = Site::new();
+    let (original, copy) = (site.volume("original"), site.volume("rehearsal"));
+    let mut first = Uploader::new(site.folder.clone(), original.clone());
+    let mut second = Uploader::new(StateFolder { writer: 2, ..site.folder.clone() }, copy.clone());
+    site.checkpoint(&original, b"one", None);
+    first.upload(None).await.unwrap();
+    site.checkpoint(&copy, b"one, and a rehearsal", None);
+    second.upload(None).await.unwrap();
+    site.checkpoint(&original, b", two", None);
+    first.upload(None).await.unwrap();
+    assert!(matches!(second.upload(None).await, Err(BucketError::InUse(_))));
+    site.assert_restores(&original).await;
 }

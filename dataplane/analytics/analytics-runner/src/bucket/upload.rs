@@ -11,7 +11,7 @@ use encryption::MasterKeys;
 use tier::RootWriter;
 use tokio::sync::watch;
 use tokio::task::{JoinHandle, block_in_place};
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 use twox_hash::XxHash64;
 
 use super::{BucketError, Chunk, FORMAT, Root, StateFolder, Uploaded};
@@ -25,6 +25,8 @@ const CHUNK_BYTES: u64 = 4 << 20;
 const NAME_BYTES: usize = 16;
 /// The longest time until the bucket gets the progress, and loses a deleted snapshot.
 const INTERVAL_MAX: Duration = Duration::from_secs(60);
+/// The time without a new root after which another copy of the application counts as gone.
+const OTHER_WRITER_MAX: Duration = Duration::from_secs(150);
 const RETRY_PAUSE: Duration = Duration::from_secs(5);
 /// The time for the last upload of a run.
 const STOP_MAX: Duration = Duration::from_secs(10);
@@ -45,6 +47,8 @@ pub(crate) struct Uploader {
     writes: u64,
     /// True once a later run has written a root.
     is_taken_over: bool,
+    /// Another copy of the application has written the last root: since when, and whether it was seen to write.
+    other_writer: Option<(Instant, bool)>,
     /// The last root that was read or written.
     root: Option<Root>,
     /// The names of the chunks in the bucket.
@@ -71,24 +75,25 @@ impl Uploader {
             run: None,
             writes: 0,
             is_taken_over: false,
+            other_writer: None,
             root: None,
             stored,
             known,
         }
     }
 
-    /// Uploads after each checkpoint. `key_id` returns the master key of an encrypted input.
+    /// Uploads after each checkpoint. `key_id` is the master key of the state.
     pub(crate) fn start(
         mut self,
         application: &str,
         status: Arc<StatusReport>,
-        key_id: impl Fn() -> Option<String> + Send + Sync + 'static,
+        key_id: Option<String>,
     ) -> Uploads {
         let ((stop, mut stopped), name) = (watch::channel(false), application.to_owned());
         let task = tokio::spawn(async move {
             loop {
                 let is_last = *stopped.borrow_and_update();
-                let error = self.upload(&key_id).await.err();
+                let error = self.upload(key_id.clone()).await.err();
                 let error = error.map(|it| {
                     format!("the state is not in its bucket, because an upload failed: {it}")
                 });
@@ -109,21 +114,18 @@ impl Uploader {
     }
 
     /// Uploads the missing chunks and then the root, and deletes the chunks that the root does not name.
-    pub(super) async fn upload(
-        &mut self,
-        key_id: impl Fn() -> Option<String>,
-    ) -> Result<(), BucketError> {
+    pub(super) async fn upload(&mut self, key_id: Option<String>) -> Result<(), BucketError> {
         if self.is_taken_over {
             return Err(BucketError::TakenOver(self.folder.folder.to_string()));
         }
-        let run = match self.run {
-            Some(run) => run,
-            None => self.begin_run().await?,
-        };
+        if self.run.is_none() {
+            self.begin_run().await?;
+        }
+        let Some(run) = self.run else { return Ok(()) };
         let keys = self.folder.keys()?;
         // The state keeps values of an input that was deleted, or that is being restored.
         let earlier = self.root.iter().flat_map(Root::all).find_map(|it| it.key_id.clone());
-        let (key_id, mut known) = (key_id().or(earlier), HashMap::new());
+        let (key_id, mut known) = (key_id.or(earlier), HashMap::new());
         let mut snapshots = Vec::new();
         for snapshot in block_in_place(|| self.files.snapshots.list())? {
             snapshots.extend(self.upload_checkpoint(snapshot, (&keys, &key_id), &mut known).await?);
@@ -145,17 +147,40 @@ impl Uploader {
         let Some(progress) = block_in_place(|| SavedProgress::load(&self.files.progress))? else {
             return Ok(());
         };
-        let root = Root { format: FORMAT, run, progress, checkpoint, snapshots };
+        let root = Root {
+            format: FORMAT,
+            run,
+            writer: Some(self.folder.writer),
+            progress,
+            checkpoint,
+            snapshots,
+        };
         self.writes += 1;
         let content = serde_json::to_vec(&root).map_err(std::io::Error::from)?;
         self.roots.write((run, self.writes), content.into()).await?;
         self.delete_unused(root).await
     }
 
-    async fn begin_run(&mut self) -> Result<u64, BucketError> {
-        self.root = self.folder.read_root().await?;
+    /// Begins no run while the folder may belong to another copy, such as the original of a restore that is only a rehearsal.
+    async fn begin_run(&mut self) -> Result<(), BucketError> {
+        let root = self.folder.read_root().await?;
+        let is_new = std::mem::replace(&mut self.root, root) != self.root;
+        if self.root.as_ref().is_some_and(|it| it.is_of_other_than(self.folder.writer)) {
+            let (since, is_active) = match self.other_writer {
+                Some(known) if !is_new => known,
+                known => *self.other_writer.insert((Instant::now(), known.is_some())),
+            };
+            if since.elapsed() < OTHER_WRITER_MAX {
+                return if is_active {
+                    Err(BucketError::InUse(self.folder.folder.to_string()))
+                } else {
+                    Ok(())
+                };
+            }
+        }
         self.stored = self.folder.chunks().names().await?.into_iter().collect();
-        Ok(*self.run.insert(self.root.as_ref().map_or(1, |root| root.run + 1)))
+        self.run = Some(self.root.as_ref().map_or(1, |root| root.run + 1));
+        Ok(())
     }
 
     /// The listing also reveals lost chunks, which the next upload replaces.
