@@ -133,8 +133,13 @@ async fn the_default_bucket_of_the_chart_serves_existing_streams_and_warm_storag
     })
     .unwrap();
     assert!(key.starts_with(&format!("{}/clicks-", fixture.namespace.name())), "{key}");
-    run(&["check"]);
-    assert!(!fixture.metrics("all-pool-0").unwrap().contains("leat_tier_downloaded_bytes_total 0"));
+    // Records leave the disk some time after their object exists.
+    wait("a read from the bucket", READY_MAX, || {
+        run(&["check"]);
+        Ok((!fixture.metrics("all-pool-0")?.contains("leat_tier_downloaded_bytes_total 0"))
+            .then_some(()))
+    })
+    .unwrap();
     fixture.kubectl(&["delete", "stream/clicks", "--timeout=200s"]);
     fixture.deleted("erase", &[]).unwrap();
     let is_root_of_views = |key: &String| key.contains("/views-") && key.ends_with(".root");
