@@ -187,8 +187,7 @@ flink:
   # same structure work too: Flink in /opt/flink or $FLINK_HOME, Java, and bash.
   image: flink:VERSION-java17
   # The bucket for the state of applications that name none, such as those that the AWS API creates.
-  # It also holds their code, and all namespaces share it. Leave it empty if namespaces do not trust
-  # each other (docs/security.md, "Limits of isolation").
+  # Each namespace has the folder PREFIX/namespaces/NAMESPACE there.
   storage:
     bucket: ""
     # The start of object keys.
@@ -197,8 +196,10 @@ flink:
     region: ""
     # The URL of the server, for servers other than AWS.
     endpoint: ""
-    # A Secret in the namespace of the release, with the entries access_key_id and secret_access_key. The programs of
-    # users can read this key. Without it, pods use their web identity or the role of their node (docs/analytics/flink.md).
+    # The name of a Secret with the entries access_key_id and secret_access_key, which each namespace has to have. Its programs
+    # can read the key. Without it, pods use their web identity or the role of their node (docs/analytics/flink.md).
+    namespaceSecret: ""
+    # Must be empty: one key for all namespaces is refused.
     secretName: ""
 
 rbac:

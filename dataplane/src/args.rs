@@ -159,10 +159,10 @@ pub(crate) enum Command {
     #[command(hide = true)]
     #[cfg(feature = "kubernetes")]
     EraseObjects(Box<crate::commands::erase_objects::EraseObjectsArgs>),
-    /// Forward requests for AWS's host names to Leat within a pod. Only the operator runs this command.
+    /// Forward connections within a pod of Apache Flink. Only the operator runs this command.
     #[command(hide = true)]
     #[cfg(feature = "kubernetes")]
-    AwsNames(AwsNamesArgs),
+    FlinkProxy(FlinkProxyArgs),
     /// Decode fragments of a video stream. Only Leat itself runs this command.
     #[command(name = decoder_process::COMMAND, hide = true)]
     Decode,
@@ -513,16 +513,19 @@ pub(crate) struct FlinkFilesArgs {
 }
 
 #[derive(Debug, clap::Args)]
-pub(crate) struct AwsNamesArgs {
-    /// Listen on this address.
-    #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:443")]
-    pub(crate) listen: SocketAddr,
-    /// The directory with the certificate for AWS's host names.
+pub(crate) struct FlinkProxyArgs {
+    /// The directory with the files of the application's Secret.
     #[arg(long, value_name = "DIR")]
-    pub(crate) directory: PathBuf,
+    pub(crate) files: PathBuf,
+    /// Lead AWS's host names to Leat, with the certificate in this directory.
+    #[arg(long, value_name = "DIR")]
+    pub(crate) aws_names: Option<PathBuf>,
     /// The URL of Leat.
     #[arg(long, value_name = "URL")]
     pub(crate) endpoint: String,
+    /// Serve the REST API of the JobManager to those who have the application's certificate.
+    #[arg(long)]
+    pub(crate) job_manager: bool,
     /// The format of log lines: text or json. The environment variable RUST_LOG sets the log levels.
     #[arg(long, default_value_t = LogFormat::Text)]
     pub(crate) log_format: LogFormat,

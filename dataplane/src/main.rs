@@ -118,7 +118,7 @@ fn main() -> anyhow::Result<()> {
             #[cfg(feature = "kubernetes")]
             Command::EraseObjects(args) => commands::erase_objects::run(*args).await,
             #[cfg(feature = "kubernetes")]
-            Command::AwsNames(args) => commands::flink::answer_for_aws(args).await,
+            Command::FlinkProxy(args) => commands::flink::run_proxies(args).await,
             Command::Bench { .. } | Command::Decode | Command::Infer | Command::SqlProcess => {
                 unreachable!("they have run above")
             }
@@ -144,7 +144,7 @@ fn main() -> anyhow::Result<()> {
 fn refuse_missing_feature() -> anyhow::Result<()> {
     let command = std::env::args().nth(1).unwrap_or_default();
     let of_pods =
-        ["stream", "delivery", "analytics", "video", "gateway", "flink-files", "aws-names"];
+        ["stream", "delivery", "analytics", "video", "gateway", "flink-files", "flink-proxy"];
     anyhow::ensure!(
         cfg!(feature = "kubernetes") || !of_pods.contains(&command.as_str()),
         "this build of leat has no command {command:?}: build it with the feature \"kubernetes\", which is on by default"

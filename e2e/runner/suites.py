@@ -58,6 +58,7 @@ THREE_NODES = Setup("three-nodes", "e2e/cluster.sh up --nodes 3", teardown=CLUST
 CHECKER = Setup("checker", "cd e2e/checker && go build -o ../../target/checker .")
 RELEASED = Setup("released", "e2e/released/build.sh 2d267fc8")
 RELEASED_REPLICAS = Setup("released-replicas", "e2e/released/build.sh 4373a800")
+LAST_RELEASE = Setup("last-release", "e2e/released/build.sh afea42ca")
 KIND = Setup("kind", "e2e/cluster.sh up --provider kind", teardown=CLUSTER.teardown)
 LAMBDA_EMULATOR = (
     "github.com/aws/aws-lambda-runtime-interface-emulator/cmd/aws-lambda-rie@v0.0.0-20261030222936-bef5c4ba774d"
@@ -119,6 +120,7 @@ ALONE = modules("kubernetes", "alone")
 PRODUCER_SDK = modules("kubernetes", "video::java")
 ON_FLINK = modules("kubernetes", "flink")
 LOCAL_FLINK = modules("kubernetes", "flink::local")
+FLINK_UPGRADE = modules("kubernetes", "flink::upgrade")
 HELM = modules("kubernetes", "helm", "installation")
 REPLICATION = modules("kubernetes", "replication")
 PLANTED = modules("kubernetes", "replication::planted")
@@ -128,13 +130,15 @@ RESTORES = modules("kubernetes", "replication::restores", "replication::deletion
 DISASTER = modules("kubernetes", "replication::disaster", "replication::production")
 TIERS = modules("kubernetes", "replication::tiers")
 UPGRADE = modules("kubernetes", "replication::upgrade")
-FAULTS = f"{REPLICATION} - {PLANTED} - {PRODUCTS} - {OUTAGES} - {RESTORES} - {DISASTER} - {TIERS} - {UPGRADE}"
+CHANGELOG = modules("kubernetes", "replication::last_release")
+FAULTS = " - ".join([REPLICATION, PLANTED, PRODUCTS, OUTAGES, RESTORES, DISASTER, TIERS, UPGRADE, CHANGELOG])
 PACKAGED = modules("kubernetes", "packaged")
 PACKAGED_UPGRADE = modules("kubernetes", "packaged::upgrade")
 PODS_WITH_S3 = named(
     "deliveries::",
     "disaster::",
     "production::",
+    "last_release::",
     "products::",
     "tiers::",
     "in_warm_storage",
@@ -253,6 +257,7 @@ SUITES = [
             RustTests("disaster", DISASTER, [*CLIENTS, THREE_NODES], DISKS, threads=1),
             RustTests("tiers", TIERS, [*BASE, THREE_NODES], DISKS),
             RustTests("upgrade", UPGRADE, [*BASE, RELEASED, THREE_NODES], [needs.LONG_RUN, *NODES]),
+            RustTests("changelog", CHANGELOG, [*BASE, LAST_RELEASE, THREE_NODES], [needs.LONG_RUN, *NODES]),
         ],
     ),
     Suite(
@@ -260,7 +265,8 @@ SUITES = [
         "results of SQL compared with Apache Flink's, and applications in Flink's pods",
         [
             RustTests("local", LOCAL_FLINK, FLINK),
-            RustTests("pods", f"{ON_FLINK} - {LOCAL_FLINK}", [*FLINK, CLUSTER], NODES, threads=1),
+            RustTests("pods", f"{ON_FLINK} - {LOCAL_FLINK} - {FLINK_UPGRADE}", [*FLINK, CLUSTER], NODES, threads=1),
+            RustTests("upgrade", FLINK_UPGRADE, [*FLINK, LAST_RELEASE, CLUSTER], [needs.LONG_RUN, *NODES]),
         ],
     ),
     Suite(

@@ -217,13 +217,9 @@ pub(crate) struct RunArgs {
     #[arg(long, value_name = "URL", requires = "flink_bucket")]
     flink_bucket_endpoint: Option<String>,
 
-    /// The access key id for --flink-bucket. Without it, pods use their own identity.
-    #[arg(long, env = "FLINK_ACCESS_KEY_ID", value_name = "ID", hide_env_values = true)]
-    flink_access_key_id: Option<String>,
-
-    /// The secret access key for --flink-bucket.
-    #[arg(long, env = "FLINK_SECRET_ACCESS_KEY", value_name = "KEY", hide_env_values = true)]
-    flink_secret_access_key: Option<String>,
+    /// The Secret with the key for --flink-bucket, in each namespace. Without it, pods use their own identity.
+    #[arg(long, value_name = "NAME", requires = "flink_bucket")]
+    flink_secret: Option<String>,
 
     /// Seconds between two checks of the load of on-demand streams. A shard that received more than
     /// half of the throughput of an AWS shard in that time is split.
@@ -324,7 +320,7 @@ impl RunArgs {
                     endpoint: self.flink_bucket_endpoint.clone(),
                     credentials: None,
                 },
-                key: self.flink_access_key_id.clone().zip(self.flink_secret_access_key.clone()),
+                secret_name: self.flink_secret.clone(),
             }),
         }
     }

@@ -4,20 +4,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use anyhow::{Context, ensure};
+use flink_client::AppCertificate;
 use http::{Method, Request, StatusCode, header};
-use http_body_util::{BodyExt, Full, Limited};
+use http_body_util::{BodyExt, Limited};
 use hyper::body::Bytes;
-use hyper::client::conn::http1;
-use hyper_util::rt::TokioIo;
 use operator_core::{
     FlinkLoad, FlinkObserved, JobObserved, JobRequest, SnapshotProgress, flink_job_id,
 };
 use resource_rules::names;
 use resources::AnalyticsApp;
 use serde_json::{Value, json};
-use tokio::net::TcpStream;
 
-const PORT: u16 = 8081;
+use crate::flink_keys::certificate;
+
 const RESPONSE_MAX: Duration = Duration::from_secs(5);
 /// Enough for the description of a job with thousands of tasks.
 const RESPONSE_BYTES_MAX: usize = 16 << 20;
@@ -40,13 +39,14 @@ pub(crate) struct Job {
     /// The name of the JobManager's Service.
     pub(crate) host: String,
     pub(crate) id: String,
+    certificate: AppCertificate,
 }
 
 impl Job {
-    /// The job of the current run of an application.
-    pub(crate) fn of(app: &AnalyticsApp) -> Option<Job> {
+    /// The job of the current run of an application, which has this Secret.
+    pub(crate) fn of(app: &AnalyticsApp, secret: Option<&Value>) -> Option<Job> {
         let host = format!("{}.{}.svc", names::flink_set(app), app.metadata.namespace.as_ref()?);
-        Some(Job { host, id: flink_job_id(app)? })
+        Some(Job { host, id: flink_job_id(app)?, certificate: certificate(secret)? })
     }
 
     /// The state of the job and of the snapshot with this trigger. Without a job if the JobManager does not answer.
@@ -214,21 +214,16 @@ impl Job {
         path: &str,
         body: Option<&Value>,
     ) -> anyhow::Result<(StatusCode, Value)> {
-        let socket = TcpStream::connect((self.host.as_str(), PORT)).await.context("connect")?;
-        let (mut sender, connection) = http1::handshake(TokioIo::new(socket)).await?;
-        let connection = tokio::spawn(connection);
         let body = body.map(ToString::to_string).unwrap_or_default();
         let request = Request::builder()
             .method(method)
             .uri(path)
-            .header(header::HOST, format!("{}:{PORT}", self.host))
             .header(header::CONTENT_TYPE, "application/json")
-            .body(Full::new(Bytes::from(body)))?;
-        let response = sender.send_request(request).await?;
+            .body(Bytes::from(body))?;
+        let response = self.certificate.send(&self.host, request).await?;
         let status = response.status();
         let body = Limited::new(response.into_body(), RESPONSE_BYTES_MAX).collect().await;
         let body = body.map_err(anyhow::Error::from_boxed)?.to_bytes();
-        connection.abort();
         Ok((status, serde_json::from_slice(&body).unwrap_or_default()))
     }
 }

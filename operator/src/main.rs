@@ -8,6 +8,7 @@ mod deleted_command;
 mod detach;
 mod events;
 mod execute;
+mod flink_keys;
 mod format_level;
 mod job_manager;
 mod lease;

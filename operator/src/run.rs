@@ -34,6 +34,7 @@ const RETRY_PAUSE: Duration = Duration::from_secs(2);
 /// The operator cannot start, or it has lost the Lease. Kubernetes then restarts it.
 pub(crate) async fn run(args: RunArgs) -> anyhow::Result<()> {
     telemetry::start_logging(args.log_format);
+    http_client::egress::configure()?;
     let mut terminate = signal(SignalKind::terminate())?;
     let mut interrupt = signal(SignalKind::interrupt())?;
     let mut registry = Registry::default();

@@ -3,14 +3,14 @@
 use std::sync::Arc;
 
 use anyhow::bail;
-use flink_bucket::Server;
+use flink_client::Server;
 use futures_util::{StreamExt, TryStreamExt};
 use object_store::aws::AwsCredential;
 use object_store::buffered::BufWriter;
 use object_store::path::Path;
 use object_store::{ObjectMeta, ObjectStore, ObjectStoreExt};
-use operator_core::manifests::FlinkStorage;
 use operator_core::{StorageTask, TaskFailure};
+use resources::analytics_app::S3Location;
 use resources::analytics_snapshot::BucketDirectory;
 use tokio::io::AsyncWriteExt;
 
@@ -26,9 +26,14 @@ struct Directory {
     path: Path,
 }
 
-/// Returns the size of the files that were copied or measured.
-pub(crate) async fn run(task: &StorageTask, storage: &FlinkStorage) -> Result<u64, TaskFailure> {
-    let open = |directory| Directory::open(directory, storage);
+/// Returns the size of the files that were copied or measured. `location` names the server. Without a key, the operator uses
+/// its own identity.
+pub(crate) async fn run(
+    task: &StorageTask,
+    location: &S3Location,
+    key: Option<(String, String)>,
+) -> Result<u64, TaskFailure> {
+    let open = |directory| Directory::open(directory, location, key.clone());
     let done = async {
         match task {
             StorageTask::Copy { from, to } => open(from)?.copy_to(&open(to)?).await,
@@ -48,20 +53,19 @@ fn failure(error: &anyhow::Error) -> TaskFailure {
 }
 
 impl Directory {
-    fn open(directory: &BucketDirectory, storage: &FlinkStorage) -> anyhow::Result<Directory> {
-        let FlinkStorage { location, key } = storage;
-        let key = key.clone().map(|(key_id, secret_key)| AwsCredential {
-            key_id,
-            secret_key,
-            token: None,
-        });
+    fn open(
+        directory: &BucketDirectory,
+        location: &S3Location,
+        key: Option<(String, String)>,
+    ) -> anyhow::Result<Directory> {
+        let key = key.map(|(key_id, secret_key)| AwsCredential { key_id, secret_key, token: None });
         let server = Server {
             endpoint: location.endpoint.as_deref(),
             region: location.region.as_deref(),
             key,
         };
         // Parts and whole files can take longer than the default limit.
-        let builder = server.client_for(&directory.bucket).with_config("timeout".parse()?, "1h");
+        let builder = server.client_for(&directory.bucket)?.with_config("timeout".parse()?, "1h");
         let (bucket, path) = (directory.bucket.clone(), Path::parse(&directory.prefix)?);
         Ok(Directory { store: Arc::new(builder.build()?), bucket, path })
     }
@@ -142,7 +146,6 @@ impl Directory {
 #[cfg(test)]
 mod tests {
     use object_store::memory::InMemory;
-    use resources::analytics_app::S3Location;
 
     use super::*;
 
@@ -203,9 +206,9 @@ mod tests {
         socket.bind(([127, 0, 0, 1], 0).into()).unwrap();
         let endpoint = Some(format!("http://{}", socket.local_addr().unwrap()));
         let location = S3Location { endpoint, ..S3Location::default() };
-        let storage = FlinkStorage { location, key: Some(("id".into(), "secret".into())) };
+        let key = Some(("id".into(), "secret".into()));
         let task = StorageTask::Delete(BucketDirectory::of_url("s3://state/a").unwrap());
-        let failure = run(&task, &storage).await.unwrap_err();
+        let failure = run(&task, &location, key).await.unwrap_err();
         assert!(failure.is_temporary && failure.message.contains("refused"), "{failure:?}");
     }
 }

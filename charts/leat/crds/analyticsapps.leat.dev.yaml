@@ -201,8 +201,8 @@ spec:
                     type: object
                   awsNames:
                     description: |-
-                      True to lead AWS's host names for Kinesis to Leat within the application's pods, for programs
-                      that cannot be told an endpoint. false when not set.
+                      True to lead AWS's host names for Kinesis and Firehose to Leat within the application's pods.
+                      Set it to false for a program that uses streams on AWS. true when not set.
                     nullable: true
                     type: boolean
                   configuration:

@@ -98,6 +98,9 @@ spec:
         {{- with .endpoint }}
         - --flink-bucket-endpoint={{ . }}
         {{- end }}
+        {{- with .namespaceSecret }}
+        - --flink-secret={{ . }}
+        {{- end }}
         {{- end }}
         {{- end }}
         - --on-demand-interval={{ .Values.operator.onDemand.intervalSeconds }}
@@ -115,18 +118,6 @@ spec:
           value: {{ .Values.log | quote }}
         {{- with include "leat.destinations" . | trim }}
         {{- . | nindent 8 }}
-        {{- end }}
-        {{- with .Values.flink.storage.secretName }}
-        - name: FLINK_ACCESS_KEY_ID
-          valueFrom:
-            secretKeyRef:
-              name: {{ . }}
-              key: access_key_id
-        - name: FLINK_SECRET_ACCESS_KEY
-          valueFrom:
-            secretKeyRef:
-              name: {{ . }}
-              key: secret_access_key
         {{- end }}
         ports:
         - name: admin

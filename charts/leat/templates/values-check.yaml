@@ -14,3 +14,6 @@
 {{- if and (eq .Values.tls.mode "none") (eq (toString .Values.tls.allowPlainText) "false") }}
 {{- fail "tls.allowPlainText: false requires a tls.mode other than none" }}
 {{- end }}
+{{- with .Values.flink.storage.secretName }}
+{{- fail (print "flink.storage.secretName would give all namespaces the same key. Create the Secret " . " in each namespace with applications on Flink or their snapshots, and set flink.storage.namespaceSecret=" . " and flink.storage.secretName=\"\"") }}
+{{- end }}

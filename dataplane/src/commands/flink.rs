@@ -1,11 +1,13 @@
 //! What the pods of applications on Apache Flink run besides Flink.
 
-use std::path::Path;
+use std::net::{Ipv4Addr, Ipv6Addr};
 
 use anyhow::Context;
-use flink_pod::{Downloads, ProxyOptions, create_certificate, fetch, forward};
+use flink_client::AppCertificate;
+use flink_pod::{Downloads, Proxy, create_certificate, fetch};
+use node_config::{FLINK_API_PORT, FLINK_LOCAL_PORT};
 
-use crate::args::{AwsNamesArgs, FlinkFilesArgs};
+use crate::args::{FlinkFilesArgs, FlinkProxyArgs};
 
 /// Our own program for Flink SQL, and AWS's runtime library, which programs expect in the service.
 const LIBRARY: &str = "leat-flink.jar";
@@ -33,18 +35,20 @@ pub(crate) async fn fetch_files(args: FlinkFilesArgs) -> anyhow::Result<()> {
     fetch(&downloads, &args.target).await
 }
 
-/// Leads AWS's host names to Leat until the pod ends.
-pub(crate) async fn answer_for_aws(args: AwsNamesArgs) -> anyhow::Result<()> {
+/// Forwards connections until the pod ends.
+pub(crate) async fn run_proxies(args: FlinkProxyArgs) -> anyhow::Result<()> {
     telemetry::start_logging(args.log_format);
-    let options = ProxyOptions {
-        listen: args.listen,
-        directory: args.directory,
-        endpoint: args.endpoint,
-        ca_file: Path::new("/etc/leat/flink/ca.crt").to_owned(),
-    };
-    let stopped = crate::host::stop_signal()?;
-    tokio::select! {
-        ended = forward(&options) => ended,
-        () = stopped => Ok(()),
+    if let Some(directory) = &args.aws_names {
+        let proxy = Proxy::to_leat(directory, &args.endpoint, &args.files.join("ca.crt"))?;
+        tokio::spawn(proxy.run(peer::listen((Ipv4Addr::LOCALHOST, 443))?));
+        tracing::info!(endpoint = args.endpoint, "answering for AWS's host names");
     }
+    if args.job_manager {
+        let certificate = AppCertificate::read(|name| std::fs::read(args.files.join(name)).ok());
+        let certificate = certificate.context("the application's Secret has no certificate")?;
+        let proxy = Proxy::to_job_manager(&certificate, FLINK_LOCAL_PORT)?;
+        tokio::spawn(proxy.run(peer::listen((Ipv6Addr::UNSPECIFIED, FLINK_API_PORT))?));
+    }
+    crate::host::stop_signal()?.await;
+    Ok(())
 }

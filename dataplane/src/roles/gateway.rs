@@ -41,6 +41,7 @@ mod account_ids;
 mod accounts;
 mod data_keys;
 mod decisions;
+mod flink_certificates;
 mod load_report;
 mod signaling;
 mod signing_key;
@@ -72,6 +73,7 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
     let (shards, routes) = route::start(Arc::clone(&streams), Arc::clone(&node_tls));
     load_report::start(load_counters.clone(), routes);
     let dashboards = Dashboards::new(Arc::clone(&keys), &args.video_endpoint);
+    flink_certificates::watch(client.clone(), dashboards.clone()).await?;
     let budgets = Budgets::of_pod().with_flags(args.memory_requests, args.memory_events);
     let memory = RequestMemory::new(budgets, &mut registry);
     let rooms = SignalingRooms::new(memory.signaling.clone());

@@ -6,8 +6,12 @@
 //! ```
 //!
 //! Flink has no login, and some of its GET requests change the job, so those are refused.
+//!
+//! The author of an application controls all that its JobManager answers, and the console has the same host name. So the answers
+//! run in a sandbox without an origin, and within a frame, from which they cannot change the address that the browser shows.
 
-use std::sync::Arc;
+use std::collections::HashMap;
+use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
 
 use analytics_api::DashboardLink;
@@ -16,27 +20,37 @@ use auth::SessionToken;
 use bytes::Bytes;
 use catalog_kube::ResourceCache;
 use encryption::MasterKeys;
+use flink_client::AppCertificate;
 use futures_util::stream;
 use http::header::{self, HeaderValue};
 use http::{Method, Request, Response, StatusCode};
-use http_body_util::{BodyExt, Empty};
-use hyper::client::conn::http1;
-use hyper_util::rt::TokioIo;
+use http_body_util::BodyExt;
 use model::{Clock, SystemClock};
 use resource_rules::names;
 use resources::AnalyticsApp;
 use serde::{Deserialize, Serialize};
-use tokio::net::TcpStream;
 
-use super::response::{ReplyBody, plain};
+use super::response::{ReplyBody, plain, typed};
 use super::unread_body::IncomingBody;
 
 pub(super) const PATH: &str = "/flink/";
 /// The time in which the URL of a session must be opened first, as on AWS.
 const OPEN_MAX: Duration = Duration::from_secs(180);
-const PORT: u16 = 8081;
-const CONNECT_MAX: Duration = Duration::from_secs(5);
 const RESPONSE_MAX: Duration = Duration::from_secs(30);
+/// What a browser wants to do with the response. Pages cannot set this header.
+const DESTINATION: &str = "sec-fetch-dest";
+/// The URL has the token, and a cache must not give a window what was meant for the frame.
+const HEADERS: [(&str, &str); 2] = [("referrer-policy", "no-referrer"), ("vary", DESTINATION)];
+const FRAME_POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; frame-src 'self'";
+const SANDBOX_HEADERS: [(&str, &str); 3] = [
+    ("content-security-policy", "sandbox allow-scripts allow-downloads"),
+    // The origin of the sandbox. Flink's page asks with credentials, for which `*` is not valid.
+    ("access-control-allow-origin", "null"),
+    ("access-control-allow-credentials", "true"),
+];
+
+/// By the namespaces and the names of their Secrets.
+type Certificates = HashMap<(String, String), AppCertificate>;
 
 /// The dashboards of all applications. Cheap to clone.
 #[derive(Clone)]
@@ -44,6 +58,7 @@ pub(crate) struct Dashboards {
     keys: Arc<MasterKeys>,
     /// The URL of the gateway.
     url: Arc<str>,
+    certificates: Arc<RwLock<Certificates>>,
 }
 
 #[derive(Clone, Serialize, Deserialize)]
@@ -58,7 +73,11 @@ struct Session {
 
 impl Dashboards {
     pub(crate) fn new(keys: Arc<MasterKeys>, url: &str) -> Dashboards {
-        Dashboards { keys, url: url.trim_end_matches('/').into() }
+        Dashboards { keys, url: url.trim_end_matches('/').into(), certificates: Arc::default() }
+    }
+
+    pub(crate) fn set_certificates(&self, all: Certificates) {
+        *self.certificates.write().unwrap_or_else(PoisonError::into_inner) = all;
     }
 
     /// Creates the URLs for the applications of a namespace.
@@ -124,16 +143,80 @@ impl Dashboards {
         if !is_read_only(path) {
             return plain(StatusCode::FORBIDDEN, "The dashboard is read-only.\n");
         }
+        let is_window = request.headers().get(DESTINATION).is_some_and(|it| it == "document");
         let query = request.uri().query().map(|query| format!("?{query}")).unwrap_or_default();
+        let mut response = match is_window {
+            true => frame(token, &session),
+            false => {
+                self.forward(&session, &format!("/{path}{query}")).await.unwrap_or_else(|error| {
+                    tracing::debug!(session.service, "the JobManager does not answer: {error:#}");
+                    plain(
+                        StatusCode::BAD_GATEWAY,
+                        "The application does not run, or is starting.\n",
+                    )
+                })
+            }
+        };
+        add_headers(&mut response, HEADERS);
+        response
+    }
+
+    async fn forward(&self, session: &Session, path: &str) -> anyhow::Result<Response<ReplyBody>> {
+        let secret = (session.namespace.clone(), session.set().to_owned());
+        let certificate =
+            self.certificates.read().unwrap_or_else(PoisonError::into_inner).get(&secret).cloned();
+        let certificate = certificate.context("the application has no certificate")?;
         let host = format!("{}.{}.svc", session.service, session.namespace);
-        match forward(&host, &format!("/{path}{query}")).await {
-            Ok(response) => response,
-            Err(error) => {
-                tracing::debug!(host, "the JobManager does not answer: {error:#}");
-                let message = "The application does not run, or is starting.\n";
-                plain(StatusCode::BAD_GATEWAY, message)
+        let response = certificate.send(&host, Request::get(path).body(Bytes::new())?);
+        let response =
+            tokio::time::timeout(RESPONSE_MAX, response).await.context("no response")??;
+        let (parts, body) = response.into_parts();
+        // Logs can be long, so they are passed on piece by piece.
+        let pieces = stream::unfold(body, |mut body| async move {
+            let frame = body.frame().await?.ok()?;
+            Some((frame.into_data().unwrap_or_default(), body))
+        });
+        let mut reply = Response::new(ReplyBody::Events(Box::pin(pieces)));
+        *reply.status_mut() = parts.status;
+        // Browsers need no others.
+        for name in [header::CONTENT_TYPE, header::CONTENT_LENGTH, header::LAST_MODIFIED] {
+            if let Some(value) = parts.headers.get(&name) {
+                reply.headers_mut().insert(name, value.clone());
             }
         }
+        add_headers(&mut reply, SANDBOX_HEADERS);
+        Ok(reply)
+    }
+}
+
+impl Session {
+    /// The name of the application's Service and of its Secret.
+    fn set(&self) -> &str {
+        self.service.rsplit('.').next().unwrap_or_default()
+    }
+}
+
+/// The page around the dashboard. Tokens and the names of Kubernetes have no characters with a meaning in HTML.
+fn frame(token: &str, session: &Session) -> Response<ReplyBody> {
+    let name = format!("{}/{}", session.namespace, session.set());
+    let page = format!(
+        "<!doctype html><html lang=\"en\"><title>{name}</title>\
+         <body style=\"margin: 0; height: 100vh; display: flex; flex-direction: column; font: 14px sans-serif\">\
+         <header style=\"padding: 8px 16px; background: #ffe8a3\">The page below comes from the application \
+         <b>{name}</b>. Never enter a key or a token there.</header>\
+         <iframe title=\"Flink's dashboard\" src=\"{PATH}{token}/index.html\" style=\"flex: 1; border: 0\"></iframe>"
+    );
+    let mut response = typed("text/html; charset=utf-8", page.into());
+    add_headers(&mut response, [("content-security-policy", FRAME_POLICY)]);
+    response
+}
+
+fn add_headers<const N: usize>(
+    response: &mut Response<ReplyBody>,
+    headers: [(&'static str, &'static str); N],
+) {
+    for (name, value) in headers {
+        response.headers_mut().insert(name, HeaderValue::from_static(value));
     }
 }
 
@@ -142,34 +225,6 @@ impl Dashboards {
 fn is_read_only(path: &str) -> bool {
     let stops_job = |part: &str| matches!(part, "yarn-cancel" | "yarn-stop");
     !path.contains('%') && !path.to_ascii_lowercase().split('/').any(stops_job)
-}
-
-async fn forward(host: &str, path: &str) -> anyhow::Result<Response<ReplyBody>> {
-    let socket = tokio::time::timeout(CONNECT_MAX, TcpStream::connect((host, PORT)));
-    let socket = socket.await.context("no connection in time")?.context("connect")?;
-    let (mut sender, connection) = http1::handshake(TokioIo::new(socket)).await?;
-    tokio::spawn(connection);
-    let request = Request::get(path).header(header::HOST, format!("{host}:{PORT}"));
-    let response = sender.send_request(request.body(Empty::<Bytes>::new())?);
-    let response = tokio::time::timeout(RESPONSE_MAX, response).await.context("no response")??;
-    let (parts, body) = response.into_parts();
-    // Logs can be long, so they are passed on piece by piece. The sender keeps the connection open.
-    let pieces = stream::unfold((body, sender), |(mut body, sender)| async move {
-        let frame = body.frame().await?.ok()?;
-        Some((frame.into_data().unwrap_or_default(), (body, sender)))
-    });
-    let mut reply = Response::new(ReplyBody::Events(Box::pin(pieces)));
-    *reply.status_mut() = parts.status;
-    // Browsers need no others.
-    for name in [header::CONTENT_TYPE, header::CONTENT_LENGTH, header::LAST_MODIFIED] {
-        if let Some(value) = parts.headers.get(&name) {
-            reply.headers_mut().insert(name, value.clone());
-        }
-    }
-    // The URL has the token.
-    let policy = HeaderValue::from_static("no-referrer");
-    reply.headers_mut().insert(header::REFERRER_POLICY, policy);
-    Ok(reply)
 }
 
 #[cfg(test)]

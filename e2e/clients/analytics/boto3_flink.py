@@ -158,7 +158,13 @@ def look_at_dashboard() -> None:
     endpoint = os.environ["AWS_ENDPOINT_URL"].rstrip("/")
     with urllib.request.urlopen(endpoint + urllib.parse.urlsplit(url).path) as response:
         session, page = response.url, response.read()
-    assert b"<html" in page, page
+        assert response.headers["Content-Security-Policy"].startswith("sandbox "), response.headers
+    assert b"<flink-root" in page, page
+    # A window of the browser gets only Leat's frame around the page.
+    for path in "", "index.html", "jobs/overview":
+        window = urllib.request.Request(session + path, headers={"Sec-Fetch-Dest": "document"})
+        with urllib.request.urlopen(window) as response:
+            assert b"/index.html" in (page := response.read()) and b"<iframe" in page, page
     with urllib.request.urlopen(session + "jobs/overview") as response:
         job = json.load(response)["jobs"][0]
     assert job["state"] == "RUNNING", job

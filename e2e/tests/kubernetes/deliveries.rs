@@ -89,10 +89,7 @@ pub(crate) fn host() -> String {
 /// A script of `e2e/clients` with an access key that has all permissions in the namespace.
 pub(crate) fn python(fixture: &Fixture, script: &str) -> Command {
     let mut command = e2e::python(script);
-    command.envs(e2e::endpoint_variables(&installed().endpoint));
-    command.env("AWS_ACCESS_KEY_ID", &fixture.key.id);
-    command.env("AWS_SECRET_ACCESS_KEY", &fixture.key.secret);
-    command.envs([("AWS_REGION", "us-east-1"), ("AWS_DEFAULT_REGION", "us-east-1")]);
+    fixture.connect(&mut command);
     command.stdout(Stdio::piped()).stderr(Stdio::piped());
     command
 }

@@ -25,6 +25,8 @@ mod tables;
 mod tokens;
 mod video;
 
+use std::path::{Path, PathBuf};
+use std::process::Command;
 use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
@@ -77,6 +79,9 @@ struct Fixture {
     namespace: Namespace,
     key: AccessKey,
     client: Client,
+    /// Where the programs of a test find Leat, and the file with the authority that they trust.
+    endpoint: String,
+    authority: Option<PathBuf>,
 }
 
 impl Fixture {
@@ -85,7 +90,31 @@ impl Fixture {
         let namespace = installed.cluster.namespace(name).unwrap();
         let key = leat::access_key(&namespace, "app", "ClusterRole/leat-edit").unwrap();
         let client = client(&key);
-        Fixture { namespace, key, client }
+        Fixture { namespace, key, client, endpoint: installed.endpoint.clone(), authority: None }
+    }
+
+    /// Gives a program the endpoint and the access key.
+    fn connect(&self, command: &mut Command) {
+        command.envs(e2e::endpoint_variables(&self.endpoint));
+        command.envs(self.authority.iter().map(|file| ("AWS_CA_BUNDLE", file)));
+        command.env("AWS_ACCESS_KEY_ID", &self.key.id);
+        command.env("AWS_SECRET_ACCESS_KEY", &self.key.secret);
+        command.envs([("AWS_REGION", "us-east-1"), ("AWS_DEFAULT_REGION", "us-east-1")]);
+    }
+
+    /// The value of the chart with which the certificate is valid for the address of the endpoint.
+    fn extra_names(&self) -> String {
+        let (address, _) = self.endpoint.split_once("//").unwrap().1.rsplit_once(':').unwrap();
+        format!("tls.extraNames[0]={address}")
+    }
+
+    /// Lets programs use TLS from now on. The authority is written into this directory.
+    fn use_tls(&mut self, directory: &Path) {
+        let get = ["get", "configmap/leat-root-ca.crt", "-o", r"jsonpath={.data.ca\.crt}"];
+        let authority = wait("the authority", READY_MAX, || self.namespace.kubectl(&get).map(Some));
+        let file = self.authority.insert(directory.join("ca.crt"));
+        std::fs::write(file, authority.unwrap()).unwrap();
+        self.endpoint = self.endpoint.replace("http://", "https://");
     }
 
     /// Creates the stream `clicks`, and waits until it is active with this number of open shards.

@@ -6,6 +6,7 @@ mod deletion;
 mod disaster;
 mod faults;
 mod history;
+mod last_release;
 mod outages;
 mod production;
 mod products;

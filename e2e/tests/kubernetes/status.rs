@@ -149,7 +149,7 @@ fn a_quota_admits_the_pods_of_flink() {
     // Until then, the quota has no effect.
     fixture.kubectl(&["wait", "quota/all", "--for=jsonpath={.status.used}", "--timeout=300s"]);
     let application = "apiVersion: leat.dev/v1alpha1\nkind: AnalyticsApp\nmetadata: {name: a}\n\
-        spec: {runtime: Flink, flink: {sql: x, awsNames: true}, checkpointing: {enabled: false}, \
+        spec: {runtime: Flink, flink: {sql: x}, checkpointing: {enabled: false}, \
         pods: {nodeSelector: {none: none}, resources: {limits: {cpu: '1', memory: 2Gi}}}}";
     fixture.namespace.apply(application).unwrap();
     for pod in ["a-flink-jobmanager-0", "a-flink-taskmanager-0"] {

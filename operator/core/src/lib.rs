@@ -22,7 +22,7 @@ mod workload;
 
 pub use analytics::flink::{
     EndedTask, FlinkChildren, FlinkDecision, FlinkLoad, FlinkObserved, JobObserved, JobRequest,
-    LoadHistory, NamedStream, ProgramKey, RunSettings, SnapshotObserved, SnapshotProgress,
+    LoadHistory, NamedStream, ProgramKeys, RunSettings, SnapshotObserved, SnapshotProgress,
     SnapshotStep, StorageTask, TaskFailure, autoscales, choose_parallelism, decide_flink,
     decide_snapshot, flink_config_maps, flink_job_id, flink_job_record, snapshot_source,
     snapshot_trigger,

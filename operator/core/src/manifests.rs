@@ -4,6 +4,7 @@
 mod access;
 mod disruption_budget;
 mod erase_job;
+mod flink_storage;
 mod network;
 pub(crate) mod scheduling;
 mod stateful_set;
@@ -24,7 +25,6 @@ use resource_rules::Installation;
 use resource_rules::bindings::{Bindings, ClusterBindings};
 use resource_rules::tiered_storage::TierSettings;
 use resources::Stream;
-use resources::analytics_app::S3Location;
 use resources::pods::PodSettings;
 use resources::tiered_storage::TieredStorage;
 use serde::Serialize;
@@ -33,6 +33,7 @@ use serde_json::Value;
 use crate::labels::{self, PodRole};
 pub use disruption_budget::Evictions;
 pub use erase_job::{erase_job, erase_job_account};
+pub use flink_storage::FlinkStorage;
 pub use scheduling::scheduling_error;
 
 /// The operator's settings for all objects that it creates.
@@ -103,15 +104,6 @@ impl Settings {
             false => Bindings::default(),
         }
     }
-}
-
-/// A bucket for the state of applications on Flink.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct FlinkStorage {
-    /// Without credentials.
-    pub location: S3Location,
-    /// The access key id and the secret access key.
-    pub key: Option<(String, String)>,
 }
 
 /// A StatefulSet of pods with one role, for a single resource or for all resources of a pool.

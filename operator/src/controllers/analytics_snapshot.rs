@@ -14,13 +14,16 @@ use operator_core::{
     EndedTask, FlinkObserved, SnapshotObserved, SnapshotStep, StorageTask, TaskFailure,
     decide_snapshot, snapshot_source, snapshot_trigger,
 };
+use resource_rules::names;
 use resources::analytics_snapshot::SnapshotPhase;
 use resources::{AnalyticsApp, AnalyticsSnapshot};
 use tokio::sync::Semaphore;
 use tokio::task::JoinHandle;
 
 use super::shared::{ControllerParts, Kind, Reconciled, Reconciler};
+use super::volume_claim::is_ending;
 use crate::execute::{self, ExecuteError, has_finalizer};
+use crate::flink_keys::bucket_key;
 use crate::job_manager::Job;
 use crate::metrics::{Outcome, ReconciledKind};
 use crate::savepoints;
@@ -80,7 +83,12 @@ impl Reconciler for Snapshots {
             true => applications(parts, snapshot).await?,
             false => Vec::new(),
         };
-        let job = snapshot_source(snapshot, &applications).and_then(Job::of);
+        let mut job = None;
+        if let Some(app) = snapshot_source(snapshot, &applications) {
+            let namespace = app.namespace().unwrap_or_default();
+            let secret = parts.child(&namespace, "Secret", &names::flink_set(app)).await?;
+            job = Job::of(app, secret.as_ref());
+        }
         let flink = match &job {
             Some(job) => job.observe(Some(&snapshot_trigger(snapshot)), 0).await,
             None => FlinkObserved::default(),
@@ -131,6 +139,32 @@ async fn applications(
     Ok(all.items.into_iter().filter_map(|app| app.0.ok()).collect())
 }
 
+/// Runs a task with the key of the namespace. Returns the size of the files that were copied or measured.
+pub(super) async fn run_task(
+    parts: &ControllerParts,
+    namespace: &str,
+    task: &StorageTask,
+) -> Result<u64, TaskFailure> {
+    let later = |message: String| TaskFailure { message, is_temporary: true };
+    let Some(storage) = &parts.settings.flink_storage else { return Ok(0) };
+    let key = bucket_key(&parts.client, storage, namespace).await;
+    let key = key.map_err(|error| later(error.to_string()))?;
+    if key.is_some() || storage.secret_name.is_none() {
+        return savepoints::run(task, &storage.location, key).await;
+    }
+    match task {
+        // Nobody can create the Secret again, and the namespace must not wait forever.
+        StorageTask::Delete(directory) if matches!(is_ending(parts, namespace).await, Ok(true)) => {
+            tracing::warn!(
+                namespace,
+                "{directory} stays, because its key was deleted with the namespace"
+            );
+            Ok(0)
+        }
+        _ => Err(later(storage.missing_key())),
+    }
+}
+
 impl Snapshots {
     fn tasks(&self) -> MutexGuard<'_, HashMap<String, RunningTask>> {
         self.tasks.lock().unwrap_or_else(PoisonError::into_inner)
@@ -161,8 +195,8 @@ impl Snapshots {
         if tasks.get(&uid).is_some_and(|running| running.task == task) {
             return;
         }
-        let Some(storage) = parts.settings.flink_storage.clone() else { return };
-        let (name, namespace) = (snapshot.name_any(), snapshot.namespace());
+        let (name, namespace) = (snapshot.name_any(), snapshot.namespace().unwrap_or_default());
+        let parts = parts.clone();
         let (work, permits) = (task.clone(), Arc::clone(&self.permits));
         let handle = tokio::spawn(async move {
             tokio::time::sleep(pause).await;
@@ -170,7 +204,7 @@ impl Snapshots {
                 StorageTask::Copy { .. } => permits.acquire().await.ok(),
                 StorageTask::Measure(_) | StorageTask::Delete(_) => None,
             };
-            let result = savepoints::run(&work, &storage).await;
+            let result = run_task(&parts, &namespace, &work).await;
             match &result {
                 Ok(bytes) => tracing::info!(name, namespace, bytes, "finished {work}"),
                 Err(failure) => {

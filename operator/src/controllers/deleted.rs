@@ -21,12 +21,11 @@ use serde_json::{Value, json};
 
 use super::shared::{ControllerParts, Kind, Reconciled, Reconciler};
 use super::volume_claim::is_ending;
-use super::{delivery_stream, erase_objects};
+use super::{analytics_snapshot, delivery_stream, erase_objects};
 use crate::execute::{self, ExecuteError};
 use crate::metrics::{Outcome, ReconciledKind};
 use crate::observe::{DELETED_IN, claim_name};
 use crate::pod_requests::{self, StreamLocation};
-use crate::savepoints;
 use crate::trash::take::folder_in_bucket;
 use crate::trash::volumes::{Claims, Kept};
 use crate::trash::{Entry, set_of};
@@ -317,14 +316,9 @@ async fn erase(parts: &ControllerParts, entry: &Entry, overdue: Duration) -> Wai
         }
         "AnalyticsSnapshot" if !has_copy => {
             let directory = parse::<AnalyticsSnapshot>(&stored)?.status.and_then(|it| it.directory);
-            let Some((directory, storage)) = directory.zip(parts.settings.flink_storage.as_ref())
-            else {
-                return Ok(None);
-            };
-            savepoints::run(&StorageTask::Delete(directory), storage)
-                .await
-                .err()
-                .map(|it| it.message)
+            let Some(task) = directory.map(StorageTask::Delete) else { return Ok(None) };
+            let ended = analytics_snapshot::run_task(parts, &deleted.namespace, &task).await;
+            ended.err().map(|it| it.message)
         }
         _ => None,
     };

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
 
 use k8s_openapi::api::apps::v1::StatefulSet;
-use k8s_openapi::api::core::v1::{ConfigMap, Secret};
+use k8s_openapi::api::core::v1::ConfigMap;
 use kube::ResourceExt;
 use kube::api::{Api, DeleteParams, ListParams, Patch};
 use kube::core::DeserializeGuard;
@@ -12,17 +12,18 @@ use kube::runtime::controller::Action;
 use model::{Clock, SystemClock};
 use operator_core::manifests::Settings;
 use operator_core::{
-    FlinkChildren, FlinkObserved, JobObserved, LoadHistory, NamedStream, ProgramKey, Workload,
-    autoscales, choose_parallelism, decide_flink, flink_config_maps, flink_job_record, is_ours,
+    FlinkChildren, FlinkObserved, JobObserved, LoadHistory, NamedStream, Workload, autoscales,
+    choose_parallelism, decide_flink, flink_config_maps, flink_job_record, is_ours,
 };
 use resource_rules::names;
 use resources::analytics_app::ChosenParallelism;
 use resources::{AnalyticsApp, DeliveryStream};
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::shared::{ControllerParts, Reconciled};
 use crate::events;
 use crate::execute::{self, ExecuteError};
+use crate::flink_keys::{bucket_key, program_keys};
 use crate::job_manager::Job;
 use crate::metrics::{Outcome, ReconciledKind};
 
@@ -42,10 +43,15 @@ pub(super) async fn reconcile(
     if let Some(set) = sql_set {
         children.sql_set = parts.child(&namespace, "StatefulSet", set).await?;
     }
-    let key = program_key(children.shared.get("Secret"));
+    let bucket = match &parts.settings.flink_storage {
+        Some(storage) => bucket_key(&parts.client, storage, &namespace).await,
+        None => Ok(None),
+    };
+    let secret = children.shared.get("Secret");
+    let keys = program_keys(secret, bucket.map_err(ExecuteError::List)?);
     let sets = [&children.job_manager, &children.task_manager, &children.sql_set];
     let pods = u32::try_from(sets.iter().filter(|set| set.is_some()).count()).unwrap_or_default();
-    let job = Job::of(app);
+    let job = Job::of(app, secret);
     let flink = app.status.as_ref().and_then(|status| status.flink.as_ref());
     let trigger = flink.and_then(|flink| flink.pending_snapshot.as_ref());
     let trigger = trigger.map(|pending| pending.trigger.as_str());
@@ -75,7 +81,7 @@ pub(super) async fn reconcile(
     }
     let settings = &Settings { endpoint_ca: parts.endpoint.authority(), ..parts.settings.clone() };
     let mut decided =
-        decide_flink(app, namesake.as_deref(), &key, settings, &children, &observed, now);
+        decide_flink(app, namesake.as_deref(), &keys, settings, &children, &observed, now);
     let conditions = (app.conditions(), &mut decided.status.conditions);
     parts.apply(KIND, &mut decided.changes, conditions, now).await?;
     let stateful_sets: Api<StatefulSet> = Api::namespaced(parts.client.clone(), &namespace);
@@ -205,21 +211,6 @@ async fn children(
     let sets = [&children.job_manager, &children.task_manager];
     children.obstacles = sets.iter().flat_map(|set| parts.caches.obstacles(set.as_ref())).collect();
     Ok(children)
-}
-
-/// The access key in the Secret of an application, or a new one.
-fn program_key(secret: Option<&Value>) -> ProgramKey {
-    let secret = secret.and_then(|secret| serde_json::from_value::<Secret>(secret.clone()).ok());
-    let data = secret.and_then(|secret| secret.data).unwrap_or_default();
-    let entry = |name: &str| String::from_utf8(data.get(name)?.0.clone()).ok();
-    if let Some((id, secret)) = entry("aws_access_key_id").zip(entry("aws_secret_access_key")) {
-        return ProgramKey { id, secret };
-    }
-    let mut random = [0; 28];
-    let filled = tls_provider::get().secure_random.fill(&mut random);
-    filled.expect("the system has random numbers");
-    let hex = |bytes: &[u8]| bytes.iter().map(|byte| format!("{byte:02X}")).collect::<String>();
-    ProgramKey { id: format!("LEAT{}", hex(&random[..8])), secret: hex(&random[8..]) }
 }
 
 /// Lets Kubernetes delete the ConfigMaps that Flink has created together with the application.

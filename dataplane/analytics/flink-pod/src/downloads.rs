@@ -5,7 +5,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Context, bail, ensure};
-use flink_bucket::Server;
+use flink_client::Server;
 use futures_util::{StreamExt, TryStreamExt, stream::BoxStream};
 use object_store::aws::{AmazonS3, AwsCredential};
 use object_store::{GetOptions, ObjectStore};
@@ -70,6 +70,7 @@ struct S3 {
 /// # Errors
 /// A file cannot be fetched, is too large, or has another SHA-256 than expected. The bucket of the state cannot be read.
 pub async fn fetch(downloads: &Downloads, directory: &Path) -> anyhow::Result<()> {
+    http_client::egress::configure()?;
     let s3 = &downloads.s3;
     for file in &downloads.files {
         let target = directory.join(&file.target);
@@ -144,7 +145,8 @@ type Chunks = BoxStream<'static, anyhow::Result<Vec<u8>>>;
 
 async fn open_url(file: &File) -> anyhow::Result<Chunks> {
     let variable = |name: &String| std::env::var(name).with_context(|| format!("read {name}"));
-    let mut client = http_client::builder().connect_timeout(CONNECT_MAX).read_timeout(READ_MAX);
+    let mut client =
+        http_client::egress::client_builder().connect_timeout(CONNECT_MAX).read_timeout(READ_MAX);
     client = client.danger_accept_invalid_certs(file.insecure);
     if let Some(ca) = &file.ca {
         for certificate in Certificate::from_pem_bundle(variable(ca)?.as_bytes())? {
@@ -180,7 +182,7 @@ async fn open_object(path: &str, s3: &S3) -> anyhow::Result<Chunks> {
 fn open_bucket(bucket: &str, s3: &S3) -> anyhow::Result<AmazonS3> {
     let key = s3.has_key.then(key_of_environment).transpose()?;
     let server = Server { endpoint: s3.endpoint.as_deref(), region: s3.region.as_deref(), key };
-    Ok(server.client_for(bucket).build()?)
+    Ok(server.client_for(bucket)?.build()?)
 }
 
 fn key_of_environment() -> anyhow::Result<AwsCredential> {

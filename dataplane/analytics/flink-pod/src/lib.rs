@@ -1,14 +1,14 @@
-//! What the pods of applications on Apache Flink need besides Flink: the files of the program, and AWS's host names.
+//! What the pods of applications on Apache Flink need besides Flink: the files of the program, and two proxies.
 //!
 //! ```text
 //!  downloads   fetches the JARs before Flink starts
 //!  state       finds the state of the last run in its bucket
-//!  aws_names   answers for AWS's host names within the pod, and forwards to Leat
+//!  proxy       leads AWS's host names to Leat, and guards the REST API of the JobManager
 //! ```
 
-mod aws_names;
 mod downloads;
+mod proxy;
 mod state;
 
-pub use aws_names::{ProxyOptions, create_certificate, forward};
 pub use downloads::{Downloads, fetch};
+pub use proxy::{Proxy, create_certificate};

@@ -1,7 +1,9 @@
-//! The TLS settings of the clients of reqwest and object_store. Every such client must be built with this crate:
+//! The settings of the clients of reqwest and object_store. Every such client must be built with this crate:
 //!
 //! - reqwest panics unless the process has a default provider of cryptography.
 //! - By default, reqwest builds no client on a machine without certificate authorities, not even for plain HTTP.
+
+pub mod egress;
 
 use std::sync::{Arc, OnceLock};
 

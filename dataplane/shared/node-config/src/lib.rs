@@ -20,6 +20,13 @@ pub const OWN_SECRETS_FILE: &str = "secrets.json";
 pub const FACE_KEYS_FILE: &str = "face.keys";
 /// The entry of the analytics pods' Secret with the key file for their state in buckets.
 pub const STATE_KEYS_FILE: &str = "state.keys";
+/// The entries of the Secret of an application on Flink with the certificate that its ports demand, and with its key.
+pub const FLINK_CERTIFICATE_FILE: &str = "tls.crt";
+pub const FLINK_KEY_FILE: &str = "tls.key";
+/// The port on which Flink serves its REST API within the pod of a JobManager.
+pub const FLINK_LOCAL_PORT: u16 = 8081;
+/// The port on which that pod serves the API to the operator and the gateways.
+pub const FLINK_API_PORT: u16 = 8443;
 /// The port of the node-to-node protocol.
 pub const WIRE_PORT: u16 = 7400;
 /// The port on which gateways accept signaling clients from other gateways.

@@ -4,6 +4,7 @@ mod jar;
 mod local;
 mod migration;
 mod tables;
+mod upgrade;
 
 use std::time::Duration;
 

@@ -20,7 +20,7 @@ pub(crate) fn kubectl(arguments: &[&str]) -> String {
     installed().cluster.kubectl(&[arguments, &["-n", NAMESPACE]].concat()).unwrap()
 }
 
-pub(super) fn upgrade(values: &[&str]) {
+pub(crate) fn upgrade(values: &[&str]) {
     let (chart, values) = (leat::chart(), values.join(","));
     helm(&[
         "upgrade",
@@ -56,8 +56,9 @@ impl Drop for Endpoint {
 
 /// Gives the fixture a client for the address that the Service has now.
 pub(crate) fn reconnect(fixture: &mut Fixture) {
-    let endpoint = leat::endpoint(&installed().cluster).unwrap();
-    fixture.client = aws_sdk_kinesis::Client::from_conf(config(&fixture.key, &endpoint).build());
+    fixture.endpoint = leat::endpoint(&installed().cluster).unwrap();
+    let config = config(&fixture.key, &fixture.endpoint);
+    fixture.client = aws_sdk_kinesis::Client::from_conf(config.build());
 }
 
 pub(crate) fn image_tag() -> String {

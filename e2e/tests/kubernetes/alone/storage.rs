@@ -3,23 +3,23 @@
 use std::path::Path;
 use std::process::Command;
 
-use e2e::cluster::NAMESPACE;
 use e2e::destinations::{ACCESS_KEY, SECRET_KEY};
 
 use super::installation::upgrade;
 use crate::deliveries::{Site, python};
-use crate::installed;
 
-/// Gives the operator the bucket of the site.
+/// Gives the operator the bucket of the site, and its namespace the key.
 pub(super) fn configure_storage(site: &Site) {
     let literal = |key: &str, value: &str| format!("--from-literal={key}={value}");
     let (id, secret) =
         (literal("access_key_id", ACCESS_KEY), literal("secret_access_key", SECRET_KEY));
-    let create = ["create", "secret", "generic", "flink-storage", "-n", NAMESPACE, &id, &secret];
-    // An earlier test may have created it.
-    let _ = installed().cluster.kubectl(&create);
+    site.fixture.kubectl(&["create", "secret", "generic", "flink-storage", &id, &secret]);
     let endpoint = format!("flink.storage.endpoint={}", site.s3.endpoint());
-    upgrade(&["flink.storage.bucket=lake", "flink.storage.secretName=flink-storage", &endpoint]);
+    upgrade(&[
+        "flink.storage.bucket=lake",
+        "flink.storage.namespaceSecret=flink-storage",
+        &endpoint,
+    ]);
 }
 
 pub(super) fn upload(site: &Site, file: &Path, key: &str) {

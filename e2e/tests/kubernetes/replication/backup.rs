@@ -44,12 +44,9 @@ impl Fixture {
     /// Runs a client until it succeeds, because gateways may not know the access key yet. Returns its output.
     pub(crate) fn run_client(&self, program: &Path, arguments: &[&str]) -> String {
         let mut command = Command::new(program);
-        command.args(arguments).envs(e2e::endpoint_variables(&installed().endpoint));
-        command
-            .env("AWS_ACCESS_KEY_ID", &self.key.id)
-            .env("AWS_SECRET_ACCESS_KEY", &self.key.secret);
+        self.connect(command.args(arguments));
         let run = || {
-            let output = command.env("AWS_DEFAULT_REGION", "us-east-1").output()?;
+            let output = command.output()?;
             anyhow::ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
             Ok(Some(String::from_utf8(output.stdout)?))
         };
@@ -58,8 +55,7 @@ impl Fixture {
 
     /// All records with their shards, sequence numbers and times, as sorted lines of JSON.
     pub(crate) fn records(&self, stream: &str) -> Vec<String> {
-        let arguments =
-            ["tail", stream, "--no-follow", "--json", "--endpoint", &installed().endpoint];
+        let arguments = ["tail", stream, "--no-follow", "--json", "--endpoint", &self.endpoint];
         let output = self.run_client(e2e::program().as_ref(), &arguments);
         let mut lines = Vec::from_iter(output.lines().map(String::from));
         lines.sort();

@@ -1,5 +1,5 @@
 //! The checklist for production works as pasted. The test changes the namespace, the images, the bucket and the upload
-//! interval, and upgrades the installation that the tests share.
+//! interval, and upgrades the installation that the tests share to the defaults for TLS and replicas.
 
 use e2e::cluster::{leat, wait};
 use e2e::destinations::{ACCESS_KEY, SECRET_KEY, java_home};
@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use super::disaster::kcl;
 use crate::alone::bindings::ChangedValues;
 use crate::deliveries::Site;
-use crate::{READY_MAX, installed, manual};
+use crate::{READY_MAX, manual};
 
 /// What one call of [`kcl`] puts.
 const RECORDS: usize = 20;
@@ -30,7 +30,10 @@ fn page(site: &Site) -> Page {
             "  uploadIntervalSeconds: 5\n  deletionPolicy: Retain ",
         )
         .replace("kubectl create namespace leat-system\n", "")
-        .replace("helm install", "helm upgrade --reset-then-reuse-values --set defaultReplicas=0");
+        .replace("helm install", &format!(
+            "helm upgrade --reset-then-reuse-values --set defaultReplicas=0,tls.allowPlainText=false,{}",
+            site.fixture.extra_names()
+        ));
     let [values, data, billing] =
         <[_; 3]>::try_from(Vec::from_iter(page.code("yaml").map(String::from))).unwrap();
     let mut billing: Value = serde_yaml::from_str(&billing).unwrap();
@@ -69,7 +72,7 @@ fn put_and_consume(site: &Site, step: &str) {
     })
     .unwrap();
     wait("the checkpoints", READY_MAX, || {
-        let arguments = ["get", "consumers", "--endpoint", &installed().endpoint];
+        let arguments = ["get", "consumers", "--endpoint", &site.fixture.endpoint];
         let lags = site.fixture.run_client(e2e::program().as_ref(), &arguments);
         let lag = lags.lines().find(|line| line.starts_with("Billing "));
         let unread = lag.and_then(|line| line.split_whitespace().nth(4));
@@ -94,6 +97,7 @@ fn an_application_without_a_static_key_continues_after_the_loss_of_its_namespace
         &page.section("4. Back up"),
     ];
     manual::run(&site.fixture.namespace, "", &steps);
+    site.fixture.use_tls(site.directory.path());
     for stream in ["orders", "billing-lease-table"] {
         site.fixture.wait_for_replicas(stream, 3);
     }

@@ -6,6 +6,7 @@
 //!  autoscaling the parallelism of the next run
 //!  history     the operations and versions for the AWS API
 //!  access      which streams the program may use
+//!  aws_names   which of AWS's host names lead to Leat
 //!  manifests   the objects of the run in the status
 //!  files       Flink's configuration, and what its pods download
 //!  snapshot    the steps of an AnalyticsSnapshot
@@ -16,6 +17,7 @@
 
 mod access;
 mod autoscaling;
+mod aws_names;
 mod files;
 mod history;
 mod lifecycle;
@@ -49,7 +51,7 @@ pub use snapshot::{
 use crate::analytics::sql::{note_version, refusal, refused};
 use crate::changes::{ObjectChange, differing};
 use crate::difference::quantity;
-use crate::manifests::Settings;
+use crate::manifests::{FlinkStorage, Settings};
 use crate::obstacles::Obstacles;
 use crate::pod_owners::{Children, foreign_object, is_ours};
 use crate::status::{accepted, not_ready, report, state};
@@ -83,11 +85,15 @@ impl FlinkChildren {
     }
 }
 
-/// An AWS access key for an application.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ProgramKey {
-    pub id: String,
-    pub secret: String,
+/// The keys that the pods of an application get.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ProgramKeys {
+    /// The id and the secret of its access key for Leat.
+    pub access: (String, String),
+    /// The certificate that its ports demand and its key, in PEM.
+    pub tls: (String, String),
+    /// The id and the secret of the namespace's key for the chart's bucket.
+    pub bucket: Option<(String, String)>,
 }
 
 /// The next changes for an application.
@@ -117,18 +123,18 @@ struct Cluster<'a> {
     allows_non_restored_state: bool,
     /// True if the job has ended by itself.
     has_ended: bool,
-    key: &'a ProgramKey,
+    keys: &'a ProgramKeys,
     settings: &'a Settings,
     /// Those of the namespace, if the access key covers only some.
     streams: &'a [NamedStream],
 }
 
-/// Decides on the next changes. `key` is the application's access key.
+/// Decides on the next changes.
 #[must_use]
 pub fn decide_flink(
     app: &AnalyticsApp,
     namesake: Option<&str>,
-    key: &ProgramKey,
+    keys: &ProgramKeys,
     settings: &Settings,
     children: &FlinkChildren,
     observed: &FlinkObserved,
@@ -147,7 +153,7 @@ pub fn decide_flink(
     }
     let version_before = status.application_version;
     note_version(app, &mut status, now);
-    let cluster = cluster(app, key, settings, &observed.streams);
+    let cluster = cluster(app, keys, settings, &observed.streams);
     let sets = [&children.job_manager, &children.task_manager];
     let name = |set: &Value| Some(set["metadata"]["name"].as_str()?.to_owned());
     let (changes, mut removals) = match &cluster {
@@ -171,7 +177,10 @@ pub fn decide_flink(
     if let Some(chosen) = &observed.parallelism {
         flink.autoscaling = Some(chosen.clone());
     }
-    let obstacle = children.obstacles.values().next();
+    let lacks_key = keys.bucket.is_none() && cluster.is_some_and(|it| it.uses_key_of_namespace());
+    let no_key =
+        settings.flink_storage.as_ref().filter(|_| lacks_key).map(FlinkStorage::missing_key);
+    let obstacle = no_key.as_ref().or(children.obstacles.values().next());
     let mut step = lifecycle::advance(app, settings, flink, observed, obstacle, now);
     let version = status.application_version.unwrap_or_default();
     history::note_version(app, &mut step.flink, version, now);
@@ -199,7 +208,7 @@ pub fn decide_flink(
 
 fn cluster<'a>(
     app: &'a AnalyticsApp,
-    key: &'a ProgramKey,
+    keys: &'a ProgramKeys,
     settings: &'a Settings,
     streams: &'a [NamedStream],
 ) -> Option<Cluster<'a>> {
@@ -214,7 +223,7 @@ fn cluster<'a>(
         state: run.state.as_deref(),
         allows_non_restored_state: run.allows_non_restored_state,
         has_ended: run.end_state.is_some(),
-        key,
+        keys,
         settings,
         streams,
     })
@@ -248,6 +257,12 @@ fn run(app: &AnalyticsApp) -> Option<&FlinkRun> {
 }
 
 impl Cluster<'_> {
+    /// True if the run has the chart's bucket, and a key for it.
+    fn uses_key_of_namespace(&self) -> bool {
+        let credentials = self.run.checkpointing.s3.as_ref().and_then(|s3| s3.credentials.as_ref());
+        credentials.is_some_and(|it| it.access_key_id_ref.name == self.name)
+    }
+
     /// The CPU and memory of a TaskManager.
     fn resources(&self) -> ResourceRequirements {
         let own = self.run.pods.resources.clone().unwrap_or_default();

@@ -1,7 +1,7 @@
 //! The rules for the status and for the pods that hold for every kind of resource.
 
 use operator_core::{
-    Children, FlinkChildren, FlinkObserved, JobObserved, ObjectChange, Obstacles, ProgramKey,
+    Children, FlinkChildren, FlinkObserved, JobObserved, ObjectChange, Obstacles, ProgramKeys,
     Workload, WorkloadObserved, decide_flink, report_rejection,
 };
 use serde::de::DeserializeOwned;
@@ -146,7 +146,7 @@ impl World {
                 };
                 let observed =
                     FlinkObserved { pods, job: is_up.then_some(job), ..Default::default() };
-                let key = ProgramKey { id: "ID".to_owned(), secret: "SECRET".to_owned() };
+                let key = ProgramKeys::default();
                 let decided =
                     decide_flink(&parse(resource), None, &key, settings, &children, &observed, NOW);
                 (decided.changes, json!(decided.status))
@@ -398,9 +398,6 @@ fn pods_fit_a_cluster_that_assigns_users_and_has_quotas() {
     for kind in KINDS {
         let mut world = World::new(kind);
         world.settings.cluster_assigns_user_ids = true;
-        if kind == Kind::Flink {
-            world.resource["spec"]["flink"]["awsNames"] = true.into();
-        }
         let amounts = json!({"cpu": "2", "memory": "2Gi"});
         world.set_pods(json!({"resources": {"requests": amounts, "limits": amounts}}));
         for set in world.children.get("StatefulSet").into_iter().chain(&world.task_manager) {

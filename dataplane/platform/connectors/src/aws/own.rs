@@ -16,7 +16,6 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 /// Few, so that a machine without a metadata service says so within seconds.
 const RETRIES_MAX: usize = 2;
 const STS_ENDPOINT_VARIABLE: &str = "AWS_ENDPOINT_URL_STS";
-const NO_METADATA_VARIABLE: &str = "AWS_EC2_METADATA_DISABLED";
 /// The services that Leat calls, as their hosts name them. The domains of AWS also have the servers of its customers, such as
 /// those of API Gateway and of load balancers.
 const SERVICES: [&str; 12] = [
@@ -55,7 +54,7 @@ impl OwnIdentity {
             Ok(Err(error)) => error.to_string(),
             Err(_) => "no answer after 30 seconds".to_owned(),
         };
-        Err(match uses_metadata(&settings(region)) {
+        Err(match egress::uses_metadata(&settings(region)) {
             true => unknown(&format!("none are set, and the metadata service has none: {why}")),
             false => unknown(&why),
         })
@@ -103,12 +102,7 @@ impl OwnIdentity {
         }
         let find = async || {
             let builder = settings(region);
-            let is_disabled = environment(NO_METADATA_VARIABLE);
-            if uses_metadata(&builder)
-                && is_disabled.is_some_and(|it| it.eq_ignore_ascii_case("true"))
-            {
-                return Err(unknown(&format!("none are set, and {NO_METADATA_VARIABLE} is true")));
-            }
+            egress::check_metadata(&builder).map_err(|why| unknown(&why))?;
             let retry = RetryConfig { max_retries: RETRIES_MAX, ..RetryConfig::default() };
             // The builder requires a bucket, but only its search for credentials is used.
             let store = builder.with_bucket_name("none").with_retry(retry).build();
@@ -137,19 +131,6 @@ fn variables(start: &str) -> impl Iterator<Item = (String, String)> {
     std::env::vars_os()
         .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)))
         .filter(move |(name, value)| name.starts_with(start) && !value.is_empty())
-}
-
-/// True if the builder has no other source of credentials than the metadata service of an instance.
-fn uses_metadata(builder: &AmazonS3Builder) -> bool {
-    use AmazonS3ConfigKey as Key;
-    let sources: [&[Key]; 5] = [
-        &[Key::AccessKeyId],
-        &[Key::SecretAccessKey],
-        &[Key::WebIdentityTokenFile, Key::RoleArn],
-        &[Key::ContainerCredentialsRelativeUri],
-        &[Key::ContainerCredentialsFullUri, Key::ContainerAuthorizationTokenFile],
-    ];
-    !sources.iter().any(|keys| keys.iter().all(|key| builder.get_config_value(key).is_some()))
 }
 
 fn check_bound(address: &str, otherwise: &str) -> Result<(), TransferError> {

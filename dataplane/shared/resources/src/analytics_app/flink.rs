@@ -70,8 +70,8 @@ pub struct FlinkApp {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub configuration: Option<BTreeMap<String, String>>,
 
-    /// True to lead AWS's host names for Kinesis to Leat within the application's pods, for programs
-    /// that cannot be told an endpoint. false when not set.
+    /// True to lead AWS's host names for Kinesis and Firehose to Leat within the application's pods.
+    /// Set it to false for a program that uses streams on AWS. true when not set.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub aws_names: Option<bool>,
 

@@ -107,9 +107,10 @@ async fn an_application_on_flink_counts_right_although_everything_is_killed() {
         boto3(&site, &["force-stop"]);
     }
     boto3(&site, &["delete"]);
-    assert_ne!(bucket(&site, &["count", "snapshots/"]), "0");
+    let snapshots = format!("namespaces/{}/snapshots/", site.fixture.namespace.name());
+    assert_ne!(bucket(&site, &["count", &snapshots]), "0");
     enhanced_snapshots(&site, "delete");
-    assert_eq!(bucket(&site, &["count", "snapshots/"]), "0");
+    assert_eq!(bucket(&site, &["count", &snapshots]), "0");
     assert_ne!(bucket(&site, &["count", "exports/"]), "0");
 }
 

@@ -14,9 +14,9 @@ use crate::deliveries::Site;
 use crate::installed;
 use crate::load::read_all;
 
-const RESULTS: &str = "CREATE TABLE results (n BIGINT) WITH ('connector' = 'kinesis', 'stream' = 'results', 'format' = 'json');";
+pub(super) const RESULTS: &str = "CREATE TABLE results (n BIGINT) WITH ('connector' = 'kinesis', 'stream' = 'results', 'format' = 'json');";
 /// Numbers the views of each page.
-const COUNT: &str = "
+pub(super) const COUNT: &str = "
     CREATE TABLE page_views (page STRING, seen AS PROCTIME())
       WITH ('connector' = 'kinesis', 'stream' = 'views', 'scan.stream.initpos' = 'TRIM_HORIZON', 'format' = 'json');
     INSERT INTO results SELECT COUNT(*) OVER (PARTITION BY page ORDER BY seen) FROM page_views;";
@@ -31,12 +31,12 @@ impl Drop for PlainFlink {
     }
 }
 
-async fn put_view(site: &Site) {
+pub(super) async fn put_view(site: &Site) {
     let put = site.fixture.client.put_record().stream_name("views").partition_key("k");
     put.data(Blob::new(r#"{"page": "a"}"#)).send().await.unwrap();
 }
 
-async fn wait_for_results(site: &Site, wanted: &[u32]) {
+pub(super) async fn wait_for_results(site: &Site, wanted: &[u32]) {
     let deadline = Instant::now() + CHANGE_MAX;
     let wanted: Vec<String> = wanted.iter().map(|n| json!({"n": n}).to_string()).collect();
     loop {

@@ -47,15 +47,18 @@ pub(super) fn rules(flink: &FlinkApp, streams: &[NamedStream]) -> Vec<Value> {
     rules
 }
 
-/// All texts in the settings of a program that can be the name of a stream.
 fn used_names(flink: &FlinkApp) -> BTreeSet<String> {
+    texts(flink).map(|text| name(text).to_owned()).collect()
+}
+
+/// All texts in the settings of a program that can be the name or the ARN of a stream.
+pub(super) fn texts(flink: &FlinkApp) -> impl Iterator<Item = &str> {
     let properties = flink.property_groups.iter().flatten().flat_map(|(_, group)| group.values());
     let args = flink.args.iter().flatten().flat_map(|arg| arg.split('='));
     // Also the parts between texts in quotes, because a comment can have an apostrophe.
     let literals = flink.sql.iter().flat_map(|sql| sql.split('\''));
     let named = flink.streams.iter().flatten();
-    let all = properties.chain(named).map(String::as_str).chain(args).chain(literals);
-    all.map(|text| name(text).to_owned()).collect()
+    properties.chain(named).map(String::as_str).chain(args).chain(literals)
 }
 
 /// The name in the ARN of a stream, a delivery stream or a consumer. Other texts are returned as they are.

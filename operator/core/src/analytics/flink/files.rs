@@ -3,10 +3,12 @@
 use std::collections::BTreeMap;
 
 use k8s_openapi::ByteString;
+use node_config::FLINK_LOCAL_PORT;
 use resource_rules::names;
 use resources::analytics_app::{FlinkJar, LogLevel};
 use serde_json::{Value, json};
 
+use super::aws_names::aws_names;
 use super::run::{ANY, job_id};
 use super::{Cluster, JOB_MANAGER_MEMORY};
 use crate::difference::quantity;
@@ -22,6 +24,13 @@ const RENAMED: [(&str, &str); 4] = [
     ("execution.checkpointing.incremental", "state.backend.incremental"),
     ("execution.checkpointing.data-inline-threshold", "state.storage.fs.memory-threshold"),
 ];
+
+/// The start script writes the application's certificate there. The password protects nothing.
+const KEY_STORE: &str = "/work/conf/pods";
+const STORE_PASSWORD: &str = "changeit";
+/// The second one is for a certificate that the user configures.
+const CIPHERS: &str =
+    "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256,TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256";
 
 /// Where pods unpack a program in Python.
 pub(super) const PYTHON_DIR: &str = "/work/app/code";
@@ -69,8 +78,17 @@ fn defaults<'a>(cluster: &Cluster<'_>) -> BTreeMap<&'a str, String> {
     set("jobmanager.bind-host", "0.0.0.0");
     set("jobmanager.memory.process.size", JOB_MANAGER_MEMORY);
     set("blob.server.port", "6124");
-    set("rest.port", "8081");
-    set("rest.bind-address", "0.0.0.0");
+    // Leat's proxy in the pod guards it.
+    set("rest.port", &FLINK_LOCAL_PORT.to_string());
+    set("rest.bind-address", "127.0.0.1");
+    // Flink's other ports run any code that they receive, and not every network plugin enforces the NetworkPolicy.
+    set("security.ssl.internal.enabled", "true");
+    set("security.ssl.algorithms", CIPHERS);
+    set("security.ssl.internal.keystore", KEY_STORE);
+    set("security.ssl.internal.truststore", KEY_STORE);
+    set("security.ssl.internal.key-password", STORE_PASSWORD);
+    set("security.ssl.internal.keystore-password", STORE_PASSWORD);
+    set("security.ssl.internal.truststore-password", STORE_PASSWORD);
     let service = format!("{}.{}.svc", cluster.name, cluster.namespace);
     set("rest.address", &service);
     // The dashboard only shows: the operator starts and stops the job.
@@ -210,7 +228,7 @@ fn downloads(cluster: &Cluster<'_>) -> Value {
     json!({
         "files": files.collect::<Vec<Value>>(),
         "s3": {"endpoint": s3.endpoint, "region": s3.region, "hasKey": s3.credentials.is_some()},
-        "names": cluster.aws_names(),
+        "names": aws_names(cluster),
         "connectors": cluster.run.uses_own_connectors(),
         "state": cluster.state.filter(|state| state.contains(ANY)),
     })
@@ -225,20 +243,4 @@ fn cluster_id(uid: &str, number: u32) -> String {
 pub(super) fn config_maps(uid: &str, number: u32) -> [String; 2] {
     let (cluster, job) = (cluster_id(uid, number), job_id(uid, number));
     [format!("{cluster}-cluster-config-map"), format!("{cluster}-{job}-config-map")]
-}
-
-impl Cluster<'_> {
-    /// AWS's host names that lead to Leat.
-    pub(super) fn aws_names(&self) -> Vec<String> {
-        if self.run.flink.aws_names != Some(true) {
-            return Vec::new();
-        }
-        let (region, account) = (&self.settings.region, names::account_id(self.namespace));
-        vec![
-            format!("kinesis.{region}.amazonaws.com"),
-            format!("{account}.data-kinesis.{region}.amazonaws.com"),
-            format!("{account}.control-kinesis.{region}.amazonaws.com"),
-            format!("firehose.{region}.amazonaws.com"),
-        ]
-    }
 }

@@ -2,15 +2,17 @@
 
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::{EnvVar, EnvVarSource, ObjectFieldSelector, SecretKeySelector};
+use node_config::{FLINK_API_PORT, FLINK_CERTIFICATE_FILE, FLINK_KEY_FILE};
 use resource_rules::names;
 use resources::analytics_app::{FlinkApp, FlinkJar};
 use resources::pods::SecretRef;
 use serde_json::{Value, json};
 
 use super::access;
+use super::aws_names::aws_names;
 use super::files::{PYTHON_DIR, START, config_maps, files, jars};
 use super::run::{ANY, S3_KEY_ID, S3_SECRET_KEY, job_id};
-use super::{Cluster, JOB_MANAGER_MEMORY};
+use super::{Cluster, JOB_MANAGER_MEMORY, ProgramKeys};
 use crate::manifests::scheduling::placed_pod;
 use crate::pod_owners::owner;
 use crate::{difference, labels};
@@ -72,14 +74,9 @@ pub(super) fn job_manager(cluster: &Cluster<'_>) -> Value {
     let memory = configuration.get("jobmanager.memory.process.size");
     let memory = quantity(memory.map_or(JOB_MANAGER_MEMORY, String::as_str));
     let resources = fixed_resources(cluster, "100m", &memory, &memory);
-    let ports =
-        json!([port("rpc", 6123), port("blob", 6124), port("rest", 8081), port("metrics", 9249)]);
-    let is_up = |failures| json!({"tcpSocket": {"port": 8081}, "periodSeconds": 2, "failureThreshold": failures});
-    let probes = json!({
-        "startupProbe": is_up(150),
-        "livenessProbe": is_up(30),
-        "readinessProbe": {"httpGet": {"path": "/overview", "port": 8081}, "periodSeconds": 2, "timeoutSeconds": 2},
-    });
+    let ports = json!([port("rpc", 6123), port("blob", 6124), port("metrics", 9249)]);
+    let is_up = |failures| json!({"tcpSocket": {"port": 6123}, "periodSeconds": 2, "failureThreshold": failures});
+    let probes = json!({"startupProbe": is_up(150), "livenessProbe": is_up(30)});
     let name = names::job_manager_set(cluster.app);
     stateful_set(cluster, JOB_MANAGER, &name, 1, Container { args, resources, ports, probes })
 }
@@ -190,7 +187,6 @@ fn stateful_set(
             "image": cluster.settings.image,
             "imagePullPolicy": pull_policy,
             "args": args,
-            "env": download_environment(cluster),
             "resources": resources,
             "terminationMessagePolicy": "FallbackToLogsOnError",
             "volumeMounts": [
@@ -202,18 +198,29 @@ fn stateful_set(
     };
     let config = format!("--config={FILES_DIR}/files.json");
     let mut containers = vec![flink];
-    let aws_names = cluster.aws_names();
-    if !aws_names.is_empty() {
+    let aws_names = aws_names(cluster);
+    let proxies = [
+        (!aws_names.is_empty()).then_some("--aws-names=/work/names"),
+        (component == JOB_MANAGER).then_some("--job-manager"),
+    ];
+    if proxies.iter().any(Option::is_some) {
+        let files = format!("--files={FILES_DIR}");
         let endpoint = format!("--endpoint={}", cluster.settings.endpoint);
-        let args = json!(["aws-names", "--directory=/work/names", endpoint]);
-        containers.push(leat("aws-names", args, fixed_resources(cluster, "10m", "16Mi", "256Mi")));
+        let args =
+            ["flink-proxy", &files, &endpoint].into_iter().chain(proxies.into_iter().flatten());
+        containers.push(leat(
+            "proxy",
+            args.collect(),
+            fixed_resources(cluster, "10m", "16Mi", "256Mi"),
+        ));
     }
     let mut pod = json!(placed_pod(pods, cluster.settings, selector.clone(), USER));
     pod["serviceAccountName"] = json!(cluster.name);
     pod["terminationGracePeriodSeconds"] = 30.into();
     pod["securityContext"]["seccompProfile"] = json!({"type": "RuntimeDefault"});
     // It ends before the others begin, so its resources add nothing to those of the pod.
-    let files = leat("files", json!(["flink-files", config, "--target=/work"]), resources);
+    let mut files = leat("files", json!(["flink-files", config, "--target=/work"]), resources);
+    files["env"] = json!(download_environment(cluster));
     pod["initContainers"] = json!([files]);
     (pod["containers"], pod["volumes"]) = (containers.into(), volumes.into());
     if !aws_names.is_empty() {
@@ -283,9 +290,10 @@ fn environment(cluster: &Cluster<'_>, component: &str) -> Vec<EnvVar> {
         variable("AWS_ENDPOINT_URL_KINESIS", endpoint),
         variable("AWS_ENDPOINT_URL_FIREHOSE", endpoint),
     ];
-    // Pods load the authority at their start, so another one has to restart them.
-    let authority = cluster.settings.endpoint_ca.as_deref().map(resource_rules::names::hash);
-    all.extend(authority.map(|hash| variable("LEAT_AUTHORITY_HASH", &hash)));
+    // Pods load the certificates at their start, so others have to restart them.
+    let certificates =
+        cluster.settings.endpoint_ca.clone().unwrap_or_default() + &cluster.keys.tls.0;
+    all.push(variable("LEAT_CERTIFICATES_HASH", &names::hash(&certificates)));
     let s3_key = s3_environment(cluster);
     // Without a key, the role of the instance can be the one for buckets.
     all.extend((!s3_key.is_empty()).then(|| variable("AWS_EC2_METADATA_DISABLED", "true")));
@@ -309,6 +317,7 @@ fn environment(cluster: &Cluster<'_>, component: &str) -> Vec<EnvVar> {
 
 fn download_environment(cluster: &Cluster<'_>) -> Vec<EnvVar> {
     let mut all = s3_environment(cluster);
+    all.extend(cluster.settings.egress.iter().map(|(name, value)| variable(name, value)));
     for (at, (_, jar)) in jars(cluster).enumerate() {
         all.extend(jar.token_ref.iter().map(|of| secret_variable(&format!("TOKEN_{at}"), of)));
         let ca = jar.tls.iter().filter_map(|tls| tls.ca_ref.as_ref());
@@ -371,15 +380,19 @@ fn role_binding(cluster: &Cluster<'_>) -> Value {
     object(cluster, "rbac.authorization.k8s.io/v1", "RoleBinding", content)
 }
 
-/// All files of the pods, because users write passwords into properties and settings, and the application's access key.
+/// All files of the pods, because users write passwords into properties and settings, and the application's keys.
 fn secret(cluster: &Cluster<'_>) -> Value {
     let mut data = files(cluster);
-    let bytes = |text: &str| ByteString(text.as_bytes().to_vec());
-    data.insert("aws_access_key_id".to_owned(), bytes(&cluster.key.id));
-    data.insert("aws_secret_access_key".to_owned(), bytes(&cluster.key.secret));
-    if let Some((id, key)) = cluster.settings.flink_storage.iter().find_map(|it| it.key.as_ref()) {
-        data.insert(S3_KEY_ID.to_owned(), bytes(id));
-        data.insert(S3_SECRET_KEY.to_owned(), bytes(key));
+    let ProgramKeys { access, tls, bucket } = cluster.keys;
+    let bucket = bucket.as_ref().filter(|_| cluster.uses_key_of_namespace());
+    for (entries, pair) in [
+        (["aws_access_key_id", "aws_secret_access_key"], Some(access)),
+        ([FLINK_CERTIFICATE_FILE, FLINK_KEY_FILE], Some(tls)),
+        ([S3_KEY_ID, S3_SECRET_KEY], bucket),
+    ] {
+        let values = pair.into_iter().flat_map(|(first, second)| [first, second]);
+        let values = values.map(|text| ByteString(text.as_bytes().to_vec()));
+        data.extend(entries.map(str::to_owned).into_iter().zip(values));
     }
     let mut secret = object(cluster, "v1", "Secret", json!({ "data": data }));
     secret["metadata"]["labels"]["leat.dev/access-key"] = "true".into();
@@ -394,12 +407,12 @@ fn service(cluster: &Cluster<'_>) -> Value {
         "clusterIP": "None",
         "publishNotReadyAddresses": true,
         "selector": labels::component_selector(JOB_MANAGER, &cluster.name),
-        "ports": [port("rpc", 6123), port("blob", 6124), port("rest", 8081)],
+        "ports": [port("rpc", 6123), port("blob", 6124), port("rest", FLINK_API_PORT)],
     });
     object(cluster, "v1", "Service", json!({ "spec": spec }))
 }
 
-/// Flink's ports run any code that they receive, so only the application's own pods can reach them, and Leat the REST API.
+/// Only the application's own pods can reach Flink's ports, and Leat the REST API.
 fn network_policy(cluster: &Cluster<'_>) -> Value {
     let own = json!({"app.kubernetes.io/name": "leat", "app.kubernetes.io/instance": cluster.name});
     let leat = json!({
@@ -412,7 +425,7 @@ fn network_policy(cluster: &Cluster<'_>) -> Value {
         "policyTypes": ["Ingress"],
         "ingress": [
             {"from": [{"podSelector": {"matchLabels": own}}]},
-            {"from": [leat], "ports": port(8081)},
+            {"from": [leat], "ports": port(FLINK_API_PORT)},
             {"ports": port(9249)},
         ],
     });

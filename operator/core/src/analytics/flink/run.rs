@@ -9,9 +9,9 @@ use resources::pods::{AwsCredentials, PodSettings, SecretRef};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use crate::manifests::Settings;
+use crate::manifests::{FlinkStorage, Settings};
 
-/// The entries of the application's Secret with the key for the operator's bucket.
+/// The entries of the application's Secret with the namespace's key for the chart's bucket.
 pub(super) const S3_KEY_ID: &str = "s3_access_key_id";
 pub(super) const S3_SECRET_KEY: &str = "s3_secret_access_key";
 
@@ -35,6 +35,12 @@ pub struct RunSettings {
     /// As `restore`, but without a snapshot of the run before.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub roll_back: Option<String>,
+    /// The folder of the namespace, if the bucket is the chart's.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub folder: Option<String>,
+    /// The default of `flink.awsNames` when the run began.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub aws_names: Option<bool>,
 }
 
 impl RunSettings {
@@ -42,14 +48,16 @@ impl RunSettings {
     pub(super) fn of(app: &AnalyticsApp, operator: &Settings) -> RunSettings {
         let spec = &app.spec;
         let mut checkpointing = spec.checkpointing.clone().unwrap_or_default();
+        let mut folder = None;
         if let (None, Some(storage)) = (&checkpointing.s3, &operator.flink_storage) {
             let entry = |key: &str| SecretRef::new(names::flink_set(app), key);
-            let credentials = storage.key.as_ref().map(|_| AwsCredentials {
+            let credentials = storage.secret_name.as_ref().map(|_| AwsCredentials {
                 access_key_id_ref: entry(S3_KEY_ID),
                 secret_access_key_ref: entry(S3_SECRET_KEY),
                 session_token_ref: None,
             });
             checkpointing.s3 = Some(S3Location { credentials, ..storage.location.clone() });
+            folder = app.metadata.namespace.as_deref().map(FlinkStorage::folder);
         }
         RunSettings {
             flink: spec.flink_program().unwrap_or_default(),
@@ -57,6 +65,8 @@ impl RunSettings {
             pods: spec.pods.clone().unwrap_or_default(),
             restore: spec.snapshots.as_ref().and_then(|snapshots| snapshots.restore.clone()),
             roll_back: spec.snapshots.as_ref().and_then(|snapshots| snapshots.roll_back.clone()),
+            folder,
+            aws_names: Some(true),
         }
     }
 
@@ -66,10 +76,14 @@ impl RunSettings {
         serde_json::from_value(run.settings.clone()).unwrap_or_default()
     }
 
-    /// The hash of the settings that need a new run when they change.
+    /// The hash of the settings that need a new run when they change. What the operator chooses is not among them, because a
+    /// new version of it would then repeat jobs that have finished.
     pub(super) fn digest(&self) -> String {
         let flink = FlinkApp { autoscaling: None, streams: None, ..self.flink.clone() };
-        names::hash(&json!(RunSettings { flink, ..self.clone() }).to_string())
+        names::hash(
+            &json!(RunSettings { flink, folder: None, aws_names: None, ..self.clone() })
+                .to_string(),
+        )
     }
 
     pub(super) fn parallelism(&self) -> u32 {
@@ -104,10 +118,11 @@ impl RunSettings {
     pub(super) fn directory(&self, app: &AnalyticsApp) -> Option<String> {
         let s3 = self.checkpointing.s3.as_ref().filter(|_| self.takes_checkpoints())?;
         let prefix = s3.prefix.as_deref().unwrap_or_default().trim_matches('/');
-        let separator = if prefix.is_empty() { "" } else { "/" };
         let uid = names::hash(app.metadata.uid.as_deref().unwrap_or_default());
-        let (bucket, name) = (&s3.bucket, names::flink_set(app));
-        Some(format!("s3a://{bucket}/{prefix}{separator}{name}-{uid}"))
+        let name = format!("{}-{uid}", names::flink_set(app));
+        let parts = [&s3.bucket, prefix, self.folder.as_deref().unwrap_or_default(), &name];
+        let parts: Vec<&str> = parts.into_iter().filter(|part| !part.is_empty()).collect();
+        Some(format!("s3a://{}", parts.join("/")))
     }
 }
 

@@ -162,11 +162,15 @@ impl Decider<'_> {
                 self.status.message = Some(NO_STORAGE.to_owned());
                 SnapshotStep::Idle
             }
-            (SnapshotPhase::Ready, Some(_)) => self.export().unwrap_or(SnapshotStep::Idle),
+            (SnapshotPhase::Ready, Some(storage)) => {
+                self.export(storage).unwrap_or(SnapshotStep::Idle)
+            }
             (SnapshotPhase::Failed, _) => SnapshotStep::Idle,
             // Nobody can delete the files, and the namespace must not wait forever.
             (SnapshotPhase::Deleting, None) => SnapshotStep::Release,
-            (SnapshotPhase::Deleting, Some(_)) => self.export().unwrap_or_else(|| self.delete()),
+            (SnapshotPhase::Deleting, Some(storage)) => {
+                self.export(storage).unwrap_or_else(|| self.delete())
+            }
         }
     }
 
@@ -196,6 +200,10 @@ impl Decider<'_> {
         }
     }
 
+    fn namespace(&self) -> &str {
+        self.snapshot.metadata.namespace.as_deref().unwrap_or_default()
+    }
+
     fn created(&self) -> Option<String> {
         self.snapshot.metadata.creation_timestamp.as_ref().map(|time| time.0.to_string())
     }
@@ -207,13 +215,13 @@ impl Decider<'_> {
     }
 
     fn create(&mut self, storage: &FlinkStorage) -> SnapshotStep {
-        let bucket = storage.location.bucket.clone();
-        let root =
-            BucketDirectory { bucket, prefix: storage.location.prefix.clone().unwrap_or_default() };
-        let namespace = self.snapshot.metadata.namespace.as_deref().unwrap_or_default();
-        let own = root.join("snapshots").join(namespace).join(&self.directory_name());
+        let own =
+            storage.directory(self.namespace()).join("snapshots").join(&self.directory_name());
         let directory = self.status.directory.get_or_insert(own).clone();
         let (task, since) = match (self.snapshot.spec.import_from.clone(), self.savepoint()) {
+            (Some(from), _) if let Some(why) = storage.refusal(self.namespace(), &from) => {
+                return self.end(Err(why));
+            }
             (Some(from), _) => (StorageTask::Copy { from, to: directory.clone() }, self.created()),
             // A complete savepoint is not given up.
             (None, Some(savepoint)) => (StorageTask::Measure(savepoint), None),
@@ -294,7 +302,7 @@ impl Decider<'_> {
     }
 
     /// Makes the exports one after the other. `None` when all have ended.
-    fn export(&mut self) -> Option<SnapshotStep> {
+    fn export(&mut self, storage: &FlinkStorage) -> Option<SnapshotStep> {
         let from = self.savepoint().filter(|_| self.status.size_bytes.is_some())?;
         let begin = |export: &SnapshotExport| {
             let directory = export.to.join(&format!("{}-{}", self.directory_name(), export.name));
@@ -313,9 +321,12 @@ impl Decider<'_> {
             return None;
         };
         let ExportStatus { directory: to, started, .. } = self.status.exports[at].clone();
-        let result = match self.result_of(StorageTask::Copy { from, to }, Some(&started)) {
-            Ok(result) => result,
-            Err(step) => return Some(step),
+        let result = match storage.refusal(self.namespace(), &to) {
+            Some(why) => Err(why),
+            None => match self.result_of(StorageTask::Copy { from, to }, Some(&started)) {
+                Ok(result) => result,
+                Err(step) => return Some(step),
+            },
         };
         let export = &mut self.status.exports[at];
         (export.ended, export.error) = (Some(text(self.now)), result.err());

@@ -52,20 +52,10 @@ for jar in $work/lib/*.jar ${PYTHON_JARFILE:+"$work/app/code/$PYTHON_JARFILE"} "
     path+=:$jar
 done
 
-options=()
-# Certificates that the system does not know: that of Leat's endpoint, and that for AWS's host names.
-trust=
-for certificate in $files/ca.crt $work/names/ca.crt; do
-    [ -s "$certificate" ] || continue
-    if [ -z "$trust" ]; then
-        trust=$work/conf/trust
-        settings=$("${java}java" -XshowSettings:properties -version 2>&1)
-        java_home=${settings#*java.home = }
-        cat "${java_home%%$'\n'*}/lib/security/cacerts" >$trust
-        options+=("-Djavax.net.ssl.trustStore=$trust" -Djavax.net.ssl.trustStorePassword=changeit)
-    fi
-    "${java}keytool" -importcert -noprompt -alias "$certificate" -file "$certificate" -keystore $trust -storepass changeit
-done
+# Java does not know the certificate of Leat's endpoint, nor that for AWS's host names.
+"${java}java" -XX:TieredStopAtLevel=1 -cp $work/lib/leat-flink.jar dev.leat.flink.KeyStores $work/conf \
+    $files/tls.crt $files/tls.key $files/ca.crt $work/names/ca.crt
+options=("-Djavax.net.ssl.trustStore=$work/conf/trust" -Djavax.net.ssl.trustStorePassword=changeit)
 # For boto3 in Python's programs. The bundle replaces the system's.
 if [ -s $files/ca.crt ] && [ -z "${AWS_CA_BUNDLE:-}" ]; then
     export AWS_CA_BUNDLE=$work/conf/bundle.crt

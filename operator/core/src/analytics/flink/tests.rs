@@ -1,6 +1,7 @@
 //! The life of an application against a simulated Flink.
 
 mod failures;
+mod isolation;
 mod pods;
 mod start_script;
 mod state;
@@ -13,11 +14,12 @@ use resources::analytics_app::{
 use serde_json::json;
 
 use super::*;
-use crate::manifests::FlinkStorage;
 
 /// Carries out the decisions as the operator, Kubernetes and Flink do.
 struct World {
     app: AnalyticsApp,
+    keys: ProgramKeys,
+    settings: Settings,
     children: FlinkChildren,
     observed: FlinkObserved,
     /// The number of the next snapshot.
@@ -54,6 +56,8 @@ fn world() -> World {
     let Manifest::AnalyticsApp(app) = parse_manifests(yaml).unwrap().remove(0) else { panic!() };
     World {
         app: *app,
+        keys: ProgramKeys::default(),
+        settings: settings(),
         children: FlinkChildren::default(),
         observed: FlinkObserved::default(),
         snapshots: 0,
@@ -67,10 +71,8 @@ fn world() -> World {
 
 impl World {
     fn step(&mut self) {
-        let key = ProgramKey { id: "ID".to_owned(), secret: "SECRET".to_owned() };
-        let settings = settings();
-        let (children, observed) = (&self.children, &self.observed);
-        let decided = decide_flink(&self.app, None, &key, &settings, children, observed, self.now);
+        let World { app, keys, settings, children, observed, .. } = &*self;
+        let decided = decide_flink(app, None, keys, settings, children, observed, self.now);
         for change in decided.changes {
             let name = change.object["metadata"]["name"].as_str().unwrap_or_default().to_owned();
             match (change.kind, name.ends_with("jobmanager")) {
@@ -115,11 +117,14 @@ impl World {
         job.checkpoint =
             has_checkpoint.then(|| format!("s3a://state/fraud-flink-{directory}/chk-9"));
         // The pods find the newest state of the last run.
-        job.restored =
-            run.state.map(|state| state.replace("/*/", "/savepoints/").replace('*', "savepoint-a"));
+        job.restored = run
+            .state
+            .as_ref()
+            .map(|state| state.replace("/*/", "/savepoints/").replace('*', "savepoint-a"));
         self.observed.snapshot = match request {
             Some(JobRequest::TakeSnapshot { snapshot, directory }) => {
-                assert!(directory.unwrap().starts_with("s3a://state/fraud-flink-"));
+                let own = RunSettings::of_run(&run).directory(&self.app).unwrap();
+                assert!(directory.unwrap().starts_with(&own) && own.contains("/fraud-flink-"));
                 self.snapshots += 1;
                 if snapshot.stops_job {
                     job.state = "FINISHED".to_owned();
@@ -385,27 +390,8 @@ fn an_application_without_a_bucket_for_its_state_is_refused() {
     let mut world = world();
     world.app.spec.checkpointing = None;
     world.app.spec.snapshots = None;
-    let key = ProgramKey { id: String::new(), secret: String::new() };
-    let (children, observed) = (&world.children, &world.observed);
-    let decided = decide_flink(&world.app, None, &key, &settings(), children, observed, world.now);
+    let World { app, keys, settings, children, observed, now, .. } = &world;
+    let decided = decide_flink(app, None, keys, settings, children, observed, *now);
     let accepted = &decided.status.conditions[0];
     assert!(accepted.message.starts_with("spec.checkpointing.s3: is required"), "{accepted:?}");
-
-    // The operator can have a bucket for all applications.
-    let location = S3Location { bucket: "all".to_owned(), ..S3Location::default() };
-    let key = Some(("ID".to_owned(), "KEY".to_owned()));
-    let settings = Settings { flink_storage: Some(FlinkStorage { location, key }), ..settings() };
-    let settled = decide_flink(
-        &world.app,
-        None,
-        &ProgramKey { id: String::new(), secret: String::new() },
-        &settings,
-        &world.children,
-        &world.observed,
-        world.now,
-    );
-    let run = settled.status.flink.unwrap().run.unwrap();
-    let s3 = RunSettings::of_run(&run).checkpointing.s3.unwrap();
-    let secret = s3.credentials.unwrap().secret_access_key_ref;
-    assert_eq!((s3.bucket.as_str(), secret.name.as_str()), ("all", "fraud-flink"));
 }

@@ -37,7 +37,7 @@ fn world(spec: &Value) -> World {
         applications: vec![serde_json::from_value(app).unwrap()],
         flink: FlinkObserved { job: Some(job), ..FlinkObserved::default() },
         settings: Settings {
-            flink_storage: Some(FlinkStorage { location, key: None }),
+            flink_storage: Some(FlinkStorage { location, secret_name: Some("s3".into()) }),
             ..crate::analytics::flink::tests::settings()
         },
     }
@@ -103,7 +103,7 @@ fn a_savepoint_is_taken_into_the_directory_of_the_snapshot() {
         panic!("{:?}", world.status());
     };
     let own = world.status().directory.unwrap();
-    assert!(own.prefix.starts_with("snapshots/shop/old-"), "{own}");
+    assert!(own.prefix.starts_with("namespaces/shop/snapshots/old-"), "{own}");
     assert_eq!(directory, Some(format!("s3a://state/{}", own.prefix)));
     // Flink takes 128 bits in hexadecimal digits.
     assert_eq!((snapshot.trigger.len(), snapshot.stops_job), (32, false));
@@ -218,4 +218,30 @@ fn a_deletion_waits_for_the_first_checkpoint_of_an_application_that_starts_from_
     world.run().checkpoint = Some("s3a://state/chk-1".into());
     world.run().has_worked = true;
     assert_eq!(world.end_task(Ok(0)).1, SnapshotStep::Release);
+}
+
+#[test]
+fn the_identity_of_the_operator_copies_only_within_the_folders_of_a_namespace() {
+    for (prefix, is_allowed) in [
+        ("namespaces/shop/from-aws", true),
+        ("/namespaces/shop", true),
+        ("namespaces/shop-2/snapshots/a", false),
+        ("namespaces", false),
+        ("exported", false),
+    ] {
+        let directory = json!({"bucket": "any", "prefix": prefix});
+        let mut import = world(&json!({"importFrom": directory}));
+        let own = json!({"bucket": "state", "prefix": "namespaces/shop/a"});
+        let mut export =
+            world(&json!({"importFrom": own, "exports": [{"name": "a", "to": directory}]}));
+        for world in [&mut import, &mut export] {
+            world.settings.flink_storage.as_mut().unwrap().secret_name = None;
+        }
+        export.end_task(Ok(1));
+        for mut world in [import, export] {
+            assert_eq!(matches!(world.step(), SnapshotStep::Run(_)), is_allowed, "{prefix}");
+            let status = json!(world.status()).to_string();
+            assert_eq!(status.contains("begins with namespaces/shop/"), !is_allowed, "{status}");
+        }
+    }
 }

@@ -3,8 +3,9 @@
 
 use std::sync::Arc;
 
-use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey, AwsCredential};
-use object_store::{ClientConfigKey, StaticCredentialProvider};
+use http_client::egress;
+use object_store::StaticCredentialProvider;
+use object_store::aws::{AmazonS3Builder, AwsCredential};
 
 const DEFAULT_REGION: &str = "us-east-1";
 
@@ -19,24 +20,22 @@ pub struct Server<'a> {
 }
 
 impl Server<'_> {
-    #[must_use]
-    pub fn client_for(self, bucket: &str) -> AmazonS3Builder {
+    /// # Errors
+    /// There are no credentials.
+    pub fn client_for(self, bucket: &str) -> anyhow::Result<AmazonS3Builder> {
         let mut builder = AmazonS3Builder::from_env()
+            .with_client_options(egress::store_options().with_allow_http(true))
             .with_bucket_name(bucket)
-            .with_region(self.region.unwrap_or(DEFAULT_REGION))
-            .with_allow_http(true);
-        if http_client::prepare().has_no_authorities {
-            builder = builder.with_config(
-                AmazonS3ConfigKey::Client(ClientConfigKey::NoSystemCertificates),
-                "true",
-            );
-        }
+            .with_region(self.region.unwrap_or(DEFAULT_REGION));
         if let Some(endpoint) = self.endpoint {
             builder = builder.with_endpoint(endpoint);
         }
-        if let Some(key) = self.key {
-            builder = builder.with_credentials(Arc::new(StaticCredentialProvider::new(key)));
-        }
-        builder
+        let Some(key) = self.key else {
+            let checked = egress::check_metadata(&builder);
+            checked
+                .map_err(|why| anyhow::anyhow!("there are no credentials for {bucket}: {why}"))?;
+            return Ok(builder);
+        };
+        Ok(builder.with_credentials(Arc::new(StaticCredentialProvider::new(key))))
     }
 }
