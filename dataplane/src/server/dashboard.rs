@@ -23,7 +23,7 @@ use encryption::MasterKeys;
 use flink_client::AppCertificate;
 use futures_util::stream;
 use http::header::{self, HeaderValue};
-use http::{Method, Request, Response, StatusCode};
+use http::{HeaderMap, Method, Request, Response, StatusCode};
 use http_body_util::BodyExt;
 use model::{Clock, SystemClock};
 use resource_rules::names;
@@ -143,9 +143,8 @@ impl Dashboards {
         if !is_read_only(path) {
             return plain(StatusCode::FORBIDDEN, "The dashboard is read-only.\n");
         }
-        let is_window = request.headers().get(DESTINATION).is_some_and(|it| it == "document");
         let query = request.uri().query().map(|query| format!("?{query}")).unwrap_or_default();
-        let mut response = match is_window {
+        let mut response = match is_for_window(request.headers(), path) {
             true => frame(token, &session),
             false => {
                 self.forward(&session, &format!("/{path}{query}")).await.unwrap_or_else(|error| {
@@ -194,6 +193,13 @@ impl Session {
     fn set(&self) -> &str {
         self.service.rsplit('.').next().unwrap_or_default()
     }
+}
+
+/// Without TLS, browsers do not send the destination. Then only the first page gets the frame.
+fn is_for_window(headers: &HeaderMap, path: &str) -> bool {
+    let has = |name, start: &str| Some(headers.get(name)?.as_bytes().starts_with(start.as_bytes()));
+    has(DESTINATION, "document")
+        .unwrap_or(path.is_empty() && has("accept", "text/html") == Some(true))
 }
 
 /// The page around the dashboard. Tokens and the names of Kubernetes have no characters with a meaning in HTML.

@@ -78,6 +78,10 @@ impl Reconciler for Snapshots {
         if let Some(ended) = step {
             return Ok(ended);
         }
+        if is_deleted && has_lost_key(parts, snapshot).await.map_err(ExecuteError::List)? {
+            self.tasks().remove(&snapshot.uid().unwrap_or_default());
+            return parts.set_finalizer(snapshot, false).await;
+        }
         let phase = snapshot.status.as_ref().map(|status| status.phase).unwrap_or_default();
         let applications = match is_deleted || phase == SnapshotPhase::Creating {
             true => applications(parts, snapshot).await?,
@@ -149,20 +153,31 @@ pub(super) async fn run_task(
     let Some(storage) = &parts.settings.flink_storage else { return Ok(0) };
     let key = bucket_key(&parts.client, storage, namespace).await;
     let key = key.map_err(|error| later(error.to_string()))?;
-    if key.is_some() || storage.secret_name.is_none() {
-        return savepoints::run(task, &storage.location, key).await;
+    if key.is_none() && storage.secret_name.is_some() {
+        return Err(later(storage.missing_key()));
     }
-    match task {
-        // Nobody can create the Secret again, and the namespace must not wait forever.
-        StorageTask::Delete(directory) if matches!(is_ending(parts, namespace).await, Ok(true)) => {
-            tracing::warn!(
-                namespace,
-                "{directory} stays, because its key was deleted with the namespace"
-            );
-            Ok(0)
-        }
-        _ => Err(later(storage.missing_key())),
+    savepoints::run(task, &storage.location, key).await
+}
+
+/// True if the key was deleted with the namespace. Nobody can create it again, and the namespace must not wait forever.
+pub(super) async fn has_lost_key(
+    parts: &ControllerParts,
+    snapshot: &AnalyticsSnapshot,
+) -> kube::Result<bool> {
+    let storage = parts.settings.flink_storage.as_ref().filter(|it| it.secret_name.is_some());
+    let (Some(storage), Some(namespace)) = (storage, snapshot.namespace()) else {
+        return Ok(false);
+    };
+    let is_lost = is_ending(parts, &namespace).await?
+        && bucket_key(&parts.client, storage, &namespace).await?.is_none();
+    let directory = snapshot.status.as_ref().and_then(|it| it.directory.as_ref());
+    if let Some(directory) = directory.filter(|_| is_lost) {
+        tracing::warn!(
+            namespace,
+            "{directory} stays, because the key was deleted with the namespace"
+        );
     }
+    Ok(is_lost)
 }
 
 impl Snapshots {

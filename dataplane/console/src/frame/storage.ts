@@ -28,7 +28,7 @@ export function store(area: Area, name: string, value?: string): void {
 }
 
 /**
- * Other pages of this origin, such as Flink's dashboard, can read `sessionStorage`. So it has the key encrypted with a
+ * Other pages of this origin, such as others behind the same proxy, can read `sessionStorage`. So it has the key encrypted with a
  * one-time pad. The pad is in the state of the console's history entries, which other pages cannot read.
  */
 export function storeKey(key?: AccessKey): void {

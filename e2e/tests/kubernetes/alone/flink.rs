@@ -3,6 +3,7 @@
 mod jar;
 mod local;
 mod migration;
+mod ports;
 mod tables;
 mod upgrade;
 

@@ -35,14 +35,16 @@ use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use model::UnixMillis;
 use resource_rules::names;
 use resources::AnalyticsApp;
-use resources::analytics_app::{AnalyticsAppStatus, ApplicationStatus, FlinkRun, FlinkStatus};
+use resources::analytics_app::{
+    AnalyticsAppStatus, AppState, ApplicationStatus, FlinkRun, FlinkStatus,
+};
 use resources::conditions::{ConditionState, reasons, types};
 use serde_json::Value;
 
 pub use access::NamedStream;
 pub use autoscaling::{FlinkLoad, LoadHistory, autoscales, choose_parallelism};
 pub use lifecycle::{FlinkObserved, JobObserved, JobRequest, SnapshotProgress};
-pub use run::RunSettings;
+pub use run::{BUCKET_KEY_ENTRIES, RunSettings};
 pub use snapshot::{
     EndedTask, SnapshotObserved, SnapshotStep, StorageTask, TaskFailure, decide_snapshot,
     snapshot_source, snapshot_trigger,
@@ -94,6 +96,8 @@ pub struct ProgramKeys {
     pub tls: (String, String),
     /// The id and the secret of the namespace's key for the chart's bucket.
     pub bucket: Option<(String, String)>,
+    /// The key that the pods have now. It stays while the namespace has none, so that the job goes on.
+    pub former_bucket: Option<(String, String)>,
 }
 
 /// The next changes for an application.
@@ -142,7 +146,19 @@ pub fn decide_flink(
 ) -> FlinkDecision {
     let mut status = app.status.clone().unwrap_or_default();
     status.observed_generation = app.metadata.generation;
-    if let Some(why) = refusal(app, settings, namesake).or_else(|| children.foreign(app)) {
+    let no_key = settings
+        .flink_storage
+        .as_ref()
+        .filter(|it| it.secret_name.is_some() && keys.bucket.is_none());
+    let no_key = no_key.map(FlinkStorage::missing_key);
+    // The next run could not start, so the one that works goes on.
+    let would_end_run = app.spec.state != Some(AppState::Stopped)
+        && RunSettings::of(app, settings).needs_key_of_namespace(app)
+        && run(app).is_some_and(|run| {
+            run.has_worked && !RunSettings::of_run(run).has_key_of_namespace(app)
+        });
+    let why = refusal(app, settings, namesake).or_else(|| children.foreign(app));
+    if let Some(why) = why.or_else(|| no_key.clone().filter(|_| would_end_run)) {
         let is_down =
             run(app).is_some() && !observed.job.as_ref().is_some_and(JobObserved::is_running);
         let outage =
@@ -177,9 +193,7 @@ pub fn decide_flink(
     if let Some(chosen) = &observed.parallelism {
         flink.autoscaling = Some(chosen.clone());
     }
-    let lacks_key = keys.bucket.is_none() && cluster.is_some_and(|it| it.uses_key_of_namespace());
-    let no_key =
-        settings.flink_storage.as_ref().filter(|_| lacks_key).map(FlinkStorage::missing_key);
+    let no_key = no_key.filter(|_| cluster.is_some_and(|it| it.needs_key_of_namespace()));
     let obstacle = no_key.as_ref().or(children.obstacles.values().next());
     let mut step = lifecycle::advance(app, settings, flink, observed, obstacle, now);
     let version = status.application_version.unwrap_or_default();
@@ -257,10 +271,15 @@ fn run(app: &AnalyticsApp) -> Option<&FlinkRun> {
 }
 
 impl Cluster<'_> {
-    /// True if the run has the chart's bucket, and a key for it.
-    fn uses_key_of_namespace(&self) -> bool {
-        let credentials = self.run.checkpointing.s3.as_ref().and_then(|s3| s3.credentials.as_ref());
-        credentials.is_some_and(|it| it.access_key_id_ref.name == self.name)
+    fn needs_key_of_namespace(&self) -> bool {
+        self.run.needs_key_of_namespace(self.app)
+            || self.run.has_key_of_namespace(self.app) && self.state.is_some()
+    }
+
+    /// The key for the chart's bucket that the pods get.
+    fn bucket_key(&self) -> Option<&(String, String)> {
+        let key = self.keys.bucket.as_ref().or(self.keys.former_bucket.as_ref());
+        key.filter(|_| self.run.has_key_of_namespace(self.app))
     }
 
     /// The CPU and memory of a TaskManager.

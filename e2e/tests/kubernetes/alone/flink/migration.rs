@@ -109,6 +109,7 @@ async fn a_job_continues_from_the_savepoint_of_a_plain_flink_and_another_one_fin
     wait_for_results(&site, &[1, 2, 3]).await;
     let maps = ["exec", "views-flink-taskmanager-0", "-c", "flink", "--", "cat", "/proc/1/maps"];
     assert!(site.fixture.kubectl(&maps).contains("libjemalloc"));
+    super::ports::check_that_they_are_closed(&site);
     wait_for(&site, "{.status.flink.run.hasWorked}", "true");
     site.fixture.kubectl(&["delete", "analyticssnapshot/aws"]);
 

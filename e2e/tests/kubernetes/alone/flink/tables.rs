@@ -1,6 +1,5 @@
 //! Applications in SQL and in Python, which read and write tables.
 
-use std::process::Command;
 use std::time::{Duration, Instant};
 
 use aws_sdk_kinesis::primitives::Blob;
@@ -8,9 +7,8 @@ use e2e::cluster::flink;
 use serde_json::json;
 
 use super::{CHANGE_MAX, SETTINGS, create, field, patch, site_with_streams, wait_for};
-use crate::alone::storage::{bucket, output, upload};
+use crate::alone::storage::{bucket, upload};
 use crate::deliveries::Site;
-use crate::installed;
 use crate::load::read_all;
 
 /// Puts views of a page until `results` has the page in upper case.
@@ -97,33 +95,6 @@ async fn an_application_in_python_runs_without_checkpoints() {
     wait_for_result(&site, "in python").await;
 }
 
-/// The test cluster enforces no NetworkPolicy, so this machine reaches every port.
-fn check_that_ports_are_closed(site: &Site) {
-    let address = |role: &str, port: u16| {
-        let pod = format!("pod/views-flink-{role}manager-0");
-        format!("{}:{port}", site.fixture.kubectl(&["get", &pod, "-o", "jsonpath={.status.podIP}"]))
-    };
-    std::net::TcpStream::connect(address("job", 8081)).unwrap_err();
-    for (role, port) in
-        [("job", 8443), ("job", 6123), ("job", 6124), ("task", 6121), ("task", 6122)]
-    {
-        let mut client = Command::new("openssl");
-        let output =
-            client.args(["s_client", "-tls1_2", "-connect", &address(role, port)]).output();
-        let (output, demand) = (output.unwrap(), "Acceptable client certificate CA names");
-        let printed = String::from_utf8_lossy(&output.stdout);
-        assert!(!output.status.success() && printed.contains(demand), "{port}: {printed}");
-    }
-    let namespace = site.fixture.namespace.name();
-    let forward = installed().cluster.port_forward(namespace, "pod/views-flink-jobmanager-0", 8081);
-    let forward = forward.unwrap();
-    let jobs = format!("http://{}/jobs/overview", forward.address());
-    assert!(
-        output(Command::new("curl").args(["--silent", "--noproxy", "*", &jobs]))
-            .contains("RUNNING")
-    );
-}
-
 #[test]
 fn a_task_that_throws_is_rolled_back_and_a_failed_job_continues_from_its_checkpoint() {
     let site = super::site("flink-throws");
@@ -146,7 +117,6 @@ fn a_task_that_throws_is_rolled_back_and_a_failed_job_continues_from_its_checkpo
     patch(&site, r#"{"spec": {"state": "Running"}}"#);
     wait_for_run(1);
     assert!(field(&site, "{.status.flink.run.checkpoint}").starts_with("s3a://lake/"));
-    check_that_ports_are_closed(&site);
 
     let restore = json!({"type": "SKIP_RESTORE_FROM_SNAPSHOT"});
     let flink = json!({"sql": program("CAST('x' || CAST(n AS STRING) AS INT)")});

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use super::access;
 use super::aws_names::aws_names;
 use super::files::{PYTHON_DIR, START, config_maps, files, jars};
-use super::run::{ANY, S3_KEY_ID, S3_SECRET_KEY, job_id};
+use super::run::{ANY, BUCKET_KEY_ENTRIES, job_id};
 use super::{Cluster, JOB_MANAGER_MEMORY, ProgramKeys};
 use crate::manifests::scheduling::placed_pod;
 use crate::pod_owners::owner;
@@ -290,10 +290,9 @@ fn environment(cluster: &Cluster<'_>, component: &str) -> Vec<EnvVar> {
         variable("AWS_ENDPOINT_URL_KINESIS", endpoint),
         variable("AWS_ENDPOINT_URL_FIREHOSE", endpoint),
     ];
-    // Pods load the certificates at their start, so others have to restart them.
-    let certificates =
-        cluster.settings.endpoint_ca.clone().unwrap_or_default() + &cluster.keys.tls.0;
-    all.push(variable("LEAT_CERTIFICATES_HASH", &names::hash(&certificates)));
+    // Pods read these at their start, so others have to restart them. With the private key in it, the hash reveals no password.
+    let loaded = json!([cluster.settings.endpoint_ca, cluster.keys.tls, cluster.bucket_key()]);
+    all.push(variable("LEAT_KEYS_HASH", &names::hash(&loaded.to_string())));
     let s3_key = s3_environment(cluster);
     // Without a key, the role of the instance can be the one for buckets.
     all.extend((!s3_key.is_empty()).then(|| variable("AWS_EC2_METADATA_DISABLED", "true")));
@@ -330,6 +329,11 @@ fn download_environment(cluster: &Cluster<'_>) -> Vec<EnvVar> {
 fn s3_environment(cluster: &Cluster<'_>) -> Vec<EnvVar> {
     let s3 = cluster.run.checkpointing.s3.as_ref();
     let Some(credentials) = s3.and_then(|s3| s3.credentials.as_ref()) else { return Vec::new() };
+    let is_missing =
+        cluster.run.has_key_of_namespace(cluster.app) && cluster.bucket_key().is_none();
+    if is_missing && !cluster.needs_key_of_namespace() {
+        return Vec::new();
+    }
     let mut all = vec![
         secret_variable("S3_ACCESS_KEY_ID", &credentials.access_key_id_ref),
         secret_variable("S3_SECRET_ACCESS_KEY", &credentials.secret_access_key_ref),
@@ -383,12 +387,11 @@ fn role_binding(cluster: &Cluster<'_>) -> Value {
 /// All files of the pods, because users write passwords into properties and settings, and the application's keys.
 fn secret(cluster: &Cluster<'_>) -> Value {
     let mut data = files(cluster);
-    let ProgramKeys { access, tls, bucket } = cluster.keys;
-    let bucket = bucket.as_ref().filter(|_| cluster.uses_key_of_namespace());
+    let ProgramKeys { access, tls, .. } = cluster.keys;
     for (entries, pair) in [
         (["aws_access_key_id", "aws_secret_access_key"], Some(access)),
         ([FLINK_CERTIFICATE_FILE, FLINK_KEY_FILE], Some(tls)),
-        ([S3_KEY_ID, S3_SECRET_KEY], bucket),
+        (BUCKET_KEY_ENTRIES, cluster.bucket_key()),
     ] {
         let values = pair.into_iter().flat_map(|(first, second)| [first, second]);
         let values = values.map(|text| ByteString(text.as_bytes().to_vec()));

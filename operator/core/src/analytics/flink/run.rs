@@ -12,8 +12,7 @@ use serde_json::json;
 use crate::manifests::{FlinkStorage, Settings};
 
 /// The entries of the application's Secret with the namespace's key for the chart's bucket.
-pub(super) const S3_KEY_ID: &str = "s3_access_key_id";
-pub(super) const S3_SECRET_KEY: &str = "s3_secret_access_key";
+pub const BUCKET_KEY_ENTRIES: [&str; 2] = ["s3_access_key_id", "s3_secret_access_key"];
 
 /// The property group with the options of a program in Python.
 const PYTHON_GROUP: &str = "kinesis.analytics.flink.run.options";
@@ -52,8 +51,8 @@ impl RunSettings {
         if let (None, Some(storage)) = (&checkpointing.s3, &operator.flink_storage) {
             let entry = |key: &str| SecretRef::new(names::flink_set(app), key);
             let credentials = storage.secret_name.as_ref().map(|_| AwsCredentials {
-                access_key_id_ref: entry(S3_KEY_ID),
-                secret_access_key_ref: entry(S3_SECRET_KEY),
+                access_key_id_ref: entry(BUCKET_KEY_ENTRIES[0]),
+                secret_access_key_ref: entry(BUCKET_KEY_ENTRIES[1]),
                 session_token_ref: None,
             });
             checkpointing.s3 = Some(S3Location { credentials, ..storage.location.clone() });
@@ -101,6 +100,20 @@ impl RunSettings {
 
     pub(super) fn takes_checkpoints(&self) -> bool {
         self.checkpointing.enabled != Some(false)
+    }
+
+    /// True if the bucket is the chart's, with the key of the namespace.
+    pub(super) fn has_key_of_namespace(&self, app: &AnalyticsApp) -> bool {
+        let credentials = self.checkpointing.s3.as_ref().and_then(|s3| s3.credentials.as_ref());
+        credentials.is_some_and(|it| it.access_key_id_ref.name == names::flink_set(app))
+    }
+
+    /// True if the run cannot work without that key.
+    pub(super) fn needs_key_of_namespace(&self, app: &AnalyticsApp) -> bool {
+        let mut files = self.flink.jar.iter().chain(self.flink.libraries.iter().flatten());
+        let has_object =
+            files.any(|it| it.url.as_ref().is_some_and(|url| url.starts_with("s3://")));
+        self.has_key_of_namespace(app) && (self.takes_checkpoints() || has_object)
     }
 
     /// The options of a program in Python, as on AWS. `None` for other programs.

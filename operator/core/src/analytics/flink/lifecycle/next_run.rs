@@ -5,6 +5,7 @@ use resources::analytics_app::{FlinkRun, FlinkStatus, RestoreType};
 use serde_json::json;
 
 use super::DesiredState;
+use crate::analytics::flink::autoscaling::differ_only_in_parallelism;
 use crate::analytics::flink::run::RunSettings;
 use crate::analytics::flink::time::text;
 
@@ -34,11 +35,18 @@ pub(super) fn start(wanted: &DesiredState<'_>, flink: &mut FlinkStatus) -> Optio
     }
     flink.runs += 1;
     let restore = wanted.settings.restore.clone().unwrap_or_default();
+    let mut settings = wanted.settings.clone();
+    // Autoscaling must not try defaults of a new version, because a failure would be blamed on the parallelism.
+    let before =
+        flink.previous_run.as_ref().filter(|_| !flink.was_stopped).map(RunSettings::of_run);
+    if let Some(before) = before.filter(|it| differ_only_in_parallelism(it, &settings)) {
+        (settings.folder, settings.aws_names) = (before.folder, before.aws_names);
+    }
     let run = FlinkRun {
         number: flink.runs,
         application_version: application_version(wanted.app),
         digest: wanted.digest.clone(),
-        settings: json!(wanted.settings),
+        settings: json!(settings),
         state,
         allows_non_restored_state: restore.allow_non_restored_state == Some(true),
         started: text(wanted.now),

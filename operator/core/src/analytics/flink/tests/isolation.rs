@@ -80,18 +80,48 @@ fn a_run_keeps_the_folder_and_the_hosts_with_which_it_began() {
     world.settle();
     assert_eq!((super::run(&world.app).unwrap().number, &*aliases(&world)), (1, "null"));
     assert!(world.file("config.yaml").contains("s3a://all/flink/fraud-flink-"));
+    world.app.spec.flink.as_mut().unwrap().parallelism = Some(4);
+    world.settle();
+    assert_eq!((super::run(&world.app).unwrap().number, &*aliases(&world)), (2, "null"));
     world.set_argument("next");
     world.settle();
     assert!(world.file("config.yaml").contains("/namespaces/shop/") && aliases(&world) != "null");
 }
 
 #[test]
-fn another_certificate_restarts_all_pods() {
-    let mut world = world();
+fn another_certificate_or_key_restarts_all_pods_and_a_deleted_key_does_not() {
+    type Change = fn(&mut ProgramKeys);
+    let changes: [(Change, bool); 3] = [
+        (|keys| keys.tls.0 = "other".to_owned(), true),
+        (|keys| keys.bucket = Some(("ID".into(), "OTHER".into())), true),
+        (|keys| keys.former_bucket = keys.bucket.take(), false),
+    ];
+    for (change, restarts) in changes {
+        let mut world = with_bucket_of_chart();
+        world.settle();
+        let before = world.children.clone();
+        change(&mut world.keys);
+        world.settle();
+        assert_eq!(before.job_manager != world.children.job_manager, restarts);
+        assert_eq!(before.task_manager != world.children.task_manager, restarts);
+    }
+}
+
+#[test]
+fn a_missing_key_neither_ends_a_job_nor_holds_one_that_needs_no_bucket() {
+    let mut world = with_bucket_of_chart();
+    world.keys.bucket = None;
+    world.app.spec.checkpointing = serde_json::from_value(json!({"enabled": false})).unwrap();
     world.settle();
-    let before = world.children.clone();
-    world.keys.tls.0 = "other".to_owned();
+    assert!(!json!(world.children.job_manager).to_string().contains("S3_ACCESS_KEY_ID"));
+
+    let mut world = with_bucket_of_chart();
+    let storage = world.settings.flink_storage.clone();
+    world.settings.flink_storage.as_mut().unwrap().secret_name = None;
     world.settle();
-    assert_ne!(before.job_manager, world.children.job_manager);
-    assert_ne!(before.task_manager, world.children.task_manager);
+    (world.settings.flink_storage, world.keys.bucket) = (storage, None);
+    world.settle();
+    let status = world.app.status.as_ref().unwrap();
+    assert!(status.conditions[0].message.contains("create the Secret s3"), "{status:?}");
+    assert_eq!(super::run(&world.app).unwrap().number, 1);
 }
