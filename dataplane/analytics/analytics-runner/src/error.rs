@@ -66,6 +66,7 @@ impl From<StateError> for RunError {
     fn from(error: StateError) -> RunError {
         match error {
             StateError::TooLarge(_)
+            | StateError::TooManyMatches(_)
             | StateError::File(ErrorKind::StorageFull | ErrorKind::QuotaExceeded, _) => {
                 RunError::TooLarge(error)
             }

@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 
 use super::keys::Keys;
 use super::{Growth, Operator, Output, ValidParts};
-use crate::expression::{Expression, Fault};
+use crate::expression::Expression;
 use crate::rows::{BATCH, Rows, Scalar, array};
 use crate::sql::flink::{AfterMatch, Quantifier};
 use crate::state::{
@@ -172,12 +172,7 @@ impl Search {
         }
         partition.advance(found, &self.automaton);
         if PARTIAL_MATCHES_MAX < partition.partial.len() {
-            partition.partial.truncate(1);
-            let message = format!(
-                "a partition had more than {PARTIAL_MATCHES_MAX} partial matches, and only the oldest was kept. Use a short \
-                 WITHIN, or a stricter condition for the first variable"
-            );
-            out.fail(row.time, Fault(message));
+            return Err(StateError::TooManyMatches(PARTIAL_MATCHES_MAX));
         }
         self.release(partition, row.time, out);
         Ok(bytes)

@@ -50,6 +50,11 @@ pub enum StateError {
     /// The text names the part, which cannot be spilled.
     #[error("{0} does not fit into memory")]
     TooLarge(&'static str),
+    #[error(
+        "a partition of MATCH_RECOGNIZE has more than {0} partial matches: use a shorter WITHIN, or a stricter condition for \
+         the first variable"
+    )]
+    TooManyMatches(usize),
 }
 
 pub(crate) type StateResult<T = ()> = Result<T, StateError>;

@@ -245,6 +245,9 @@ fn a_query_stays_within_its_memory_or_stops_only_its_application() {
     }
     for (query, records) in all {
         let result = run(&query, records);
-        assert!(matches!(result, Ok(()) | Err(StateError::TooLarge(_))), "{result:?}");
+        assert!(
+            matches!(result, Ok(()) | Err(StateError::TooLarge(_) | StateError::TooManyMatches(_))),
+            "{result:?}"
+        );
     }
 }
