@@ -10,7 +10,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::MicroTime;
 use k8s_openapi::jiff::Timestamp;
 use kube::api::{Api, ObjectMeta};
 use kube::{Client, ResourceExt};
-use model::{Clock, SystemClock};
+use model::{Clock, SystemClock, UnixMillis};
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use crate::execute::post_params;
@@ -29,6 +29,8 @@ pub(crate) struct Lease {
     name: String,
     identity: String,
     seen: Option<Seen>,
+    /// The time of the API server at the last write.
+    pub(crate) server_time: Option<(UnixMillis, Instant)>,
     metrics: Metrics,
 }
 
@@ -48,7 +50,7 @@ impl Lease {
     ) -> Lease {
         let api = Api::namespaced(client, namespace);
         let (name, identity) = (name.to_owned(), identity.to_owned());
-        Lease { api, name, identity, seen: None, metrics }
+        Lease { api, name, identity, seen: None, server_time: None, metrics }
     }
 
     /// Waits until this process is the leader.
@@ -137,7 +139,7 @@ impl Lease {
             let metadata = ObjectMeta { name: Some(self.name.clone()), ..Default::default() };
             let mut record = Record { metadata, ..Record::default() };
             take(record.spec.get_or_insert_default(), &self.identity, &now);
-            self.api.create(&post_params(), &record).await?;
+            self.server_time = time_of_write(&self.api.create(&post_params(), &record).await?);
             return Ok(true);
         };
         let version = record.resource_version();
@@ -151,7 +153,8 @@ impl Lease {
             return Ok(false);
         }
         take(spec, &self.identity, &now);
-        self.api.replace(&self.name, &post_params(), &record).await?;
+        self.server_time =
+            time_of_write(&self.api.replace(&self.name, &post_params(), &record).await?);
         Ok(true)
     }
 
@@ -159,6 +162,12 @@ impl Lease {
         let millis = i64::try_from(SystemClock.now().0).unwrap_or(i64::MAX);
         MicroTime(Timestamp::from_millisecond(millis).unwrap_or(Timestamp::MAX))
     }
+}
+
+/// The API server sets the times of the managed fields by its own clock.
+fn time_of_write(written: &Record) -> Option<(UnixMillis, Instant)> {
+    let newest = written.managed_fields().iter().filter_map(|it| it.time.as_ref()).max()?;
+    Some((UnixMillis(newest.0.as_millisecond().try_into().ok()?), Instant::now()))
 }
 
 /// True when this process may acquire a Lease that has not changed for `unchanged`.

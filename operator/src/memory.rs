@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use model::{Clock, JumpFilter, ShardId, ShardLoad, SystemClock};
+use model::{Clock, JumpFilter, ShardId, ShardLoad, SystemClock, UnixMillis};
 use operator_core::{PodCheck, PodReply};
 use resources::Stream;
 
@@ -49,6 +49,12 @@ impl ReconcileMemory {
     fn with<T>(&self, stream: &Stream, act: impl FnOnce(&mut Remembered) -> T) -> T {
         let uid = stream.metadata.uid.clone().unwrap_or_default();
         act(self.lock().entry(uid).or_default())
+    }
+
+    /// Takes this time for right, so that a wrong clock at the start counts as a jump.
+    pub(crate) fn trust_time(&self, time: UnixMillis, at: Instant) {
+        *self.jump_filter.lock().unwrap_or_else(PoisonError::into_inner) =
+            Some((JumpFilter::new(time), at));
     }
 
     /// How far the clock has jumped ahead of the time by which closed shards expire.
@@ -188,6 +194,16 @@ fn backoff(failures: u32) -> Duration {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_clock_that_is_ahead_of_the_api_server_has_jumped() {
+        for (hours, jumped) in [(0, 0), (1000, 1000)] {
+            let (memory, ahead) =
+                (ReconcileMemory::default(), Duration::from_secs(hours * 3600 + 30));
+            memory.trust_time(SystemClock.now().saturating_sub(ahead), Instant::now());
+            assert_eq!(memory.clock_jump().as_secs() / 3600, jumped);
+        }
+    }
 
     #[test]
     fn the_newer_of_cached_and_written_stream_is_returned() {

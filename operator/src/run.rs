@@ -1,11 +1,12 @@
 //! `leat-operator run`: serves health, waits for the Lease, and reconciles until that is lost.
 
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, bail};
 use kube::Client;
 use kube::runtime::events::{Recorder, Reporter};
+use model::UnixMillis;
 use prometheus_client::registry::Registry;
 use resource_rules::names::FIELD_MANAGER;
 use telemetry::Readiness;
@@ -72,13 +73,19 @@ async fn lead(
     // An operator that waits for the Lease is ready as well.
     readiness.set(true);
     lease.acquire().await;
+    let server_time = lease.server_time.map(|(time, at)| (time, at.into()));
     tokio::select! {
         () = lease.keep() => bail!("the Lease {} was lost", args.lease_name),
-        () = reconcile(client, args, metrics) => bail!("a watch ended"),
+        () = reconcile(client, args, metrics, server_time) => bail!("a watch ended"),
     }
 }
 
-async fn reconcile(client: Client, args: &RunArgs, metrics: Metrics) {
+async fn reconcile(
+    client: Client,
+    args: &RunArgs,
+    metrics: Metrics,
+    server_time: Option<(UnixMillis, Instant)>,
+) {
     let prepare = async || {
         let level = format_level::resolve(&client, &args.namespace, args.format_level).await;
         let level = level.context("cannot determine the format level")?;
@@ -100,6 +107,9 @@ async fn reconcile(client: Client, args: &RunArgs, metrics: Metrics) {
         Reporter { controller: FIELD_MANAGER.to_owned(), instance: Some(args.identity.clone()) };
     let recorder = Recorder::new(client.clone(), reporter);
     let (caches, watches) = observe::start(&client, &args.namespace);
+    if let Some((time, at)) = server_time {
+        watches.memory.trust_time(time, at);
+    }
     metrics.replicas.follow(&caches.streams);
     let parts = ControllerParts {
         trash: Trash::new(client.clone(), &args.namespace),
