@@ -283,6 +283,9 @@ pub(crate) struct StandaloneArgs {
     /// The private key of --tls-cert (PEM).
     #[arg(long, value_name = "FILE", requires = "tls_cert")]
     pub(crate) tls_key: Option<PathBuf>,
+    /// Send temporary keys to other machines without TLS. With --tls-cert, also accept requests without TLS.
+    #[arg(long)]
+    pub(crate) allow_plain_text: bool,
     /// The master keys for StartStreamEncryption. Each line has a key id and 32 bytes in base64. Without
     /// this option, Leat generates a key file in the data directory.
     #[arg(long, value_name = "FILE")]

@@ -76,7 +76,7 @@ pub(crate) struct ServerOptions {
     /// `None` if requests need an access key.
     pub(crate) local_clients: Option<LocalClients>,
     pub(crate) tls: Option<EndpointTls>,
-    /// Who may leave out TLS, if the server has it.
+    /// Who may leave out TLS if the server has it, and who gets temporary keys without TLS.
     pub(crate) plain_text: PlainText,
     pub(crate) memory: RequestMemory,
     pub(crate) readiness: Readiness,
@@ -94,6 +94,8 @@ pub(crate) struct ServerOptions {
 struct ClientInfo {
     ip: IpAddr,
     is_secure: bool,
+    /// True if the administrator has chosen to do without TLS.
+    is_plain_text_allowed: bool,
 }
 
 impl ClientInfo {
@@ -190,7 +192,8 @@ impl Server {
 
     async fn admit(&self, socket: TcpStream, ip: IpAddr, watcher: Watcher) {
         // Policies name clients of IPv4 by that address, also on a socket of IPv6.
-        let peer = ClientInfo { ip: ip.to_canonical(), is_secure: false };
+        let is_plain_text_allowed = self.options.plain_text == PlainText::Allowed;
+        let peer = ClientInfo { ip: ip.to_canonical(), is_secure: false, is_plain_text_allowed };
         let Some(open) = self.options.memory.connections.admit(peer.ip).await else { return };
         let admitted = Arc::clone(&open.connection);
         let served = self.clone().connection(socket, peer, open, watcher);

@@ -1,4 +1,4 @@
-//! `leat erase-objects`: deletes the objects of a stream, or the state of an SQL application, whose resource and pods are gone.
+//! `leat erase-objects`: deletes the objects of a stream or a video stream, or the state of an SQL application, whose resource and pods are gone.
 
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
@@ -16,10 +16,11 @@ use resource_rules::bindings::{self, Bindings};
 use resource_rules::tiered_storage;
 use resources::pods::SecretRef;
 use resources::tiered_storage::TieredStorage;
-use resources::{AnalyticsApp, Stream};
+use resources::{AnalyticsApp, Stream, VideoStream};
 use serde_json::Value;
 use telemetry::LogFormat;
 use tier::{Folder, SharedBucket};
+use video_store::WarmFolder;
 
 use crate::budgets::Budgets;
 
@@ -73,6 +74,18 @@ pub(crate) async fn run(args: EraseObjectsArgs) -> anyhow::Result<()> {
         crate::tiers::start(stores, default, budgets, Arc::new(SystemClock), registry)
             .erase(&stream)
             .await;
+        return Ok(());
+    }
+    if resource["kind"] == "VideoStream" {
+        let stream = serde_json::from_value::<VideoStream>(resource)?
+            .to_catalog()
+            .map_err(|why| anyhow!(why))?;
+        let folder = WarmFolder::of(&stream).context("the video stream has no warm storage")?;
+        let buckets = crate::tiers::warm_buckets(stores, default);
+        while let Err(error) = folder.erase(&buckets).await {
+            tracing::warn!("erasing warm storage failed, will retry: {error}");
+            tokio::time::sleep(RETRY_PAUSE).await;
+        }
         return Ok(());
     }
     let app = serde_json::from_value::<AnalyticsApp>(resource)?

@@ -139,7 +139,11 @@ pub(crate) async fn run(args: GatewayArgs) -> anyhow::Result<()> {
         accounts,
         local_clients: None,
         tls,
-        plain_text: if args.allow_plain_text { PlainText::Allowed } else { PlainText::Forwarded },
+        plain_text: if args.allow_plain_text || args.tls_cert.is_none() {
+            PlainText::Allowed
+        } else {
+            PlainText::Forwarded
+        },
         memory,
         readiness: readiness.clone(),
         local_metrics: None,

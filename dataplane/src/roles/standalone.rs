@@ -52,7 +52,8 @@ use crate::budgets::Budgets;
 use crate::data_dir::{self, DataDirLock};
 use crate::kinds::Catalogs;
 use crate::server::{
-    CONSOLE_PATH, Channels, Console, LocalClients, RequestMemory, Server, ServerOptions, host_name,
+    CONSOLE_PATH, Channels, Console, LocalClients, PlainText, RequestMemory, Server, ServerOptions,
+    host_name,
 };
 use crate::services::analytics::SampleReader;
 use crate::services::intake::DeliveryErrors;
@@ -82,6 +83,7 @@ mod manifests;
 pub(crate) mod orphans;
 mod video_tasks;
 mod videos;
+mod warm_erasures;
 
 /// The time for requests in progress to finish after a stop signal.
 const DRAIN_MAX: Duration = Duration::from_secs(10);
@@ -183,7 +185,8 @@ pub(crate) async fn serve(
         &all_streams,
     )?);
     let forked = [&*catalog, &sources, &table_streams];
-    identity::fork_if_copied(&args.data_dir, forked, &keys, clock.now()).await?;
+    identity::fork_if_copied(&args.data_dir, forked, &*catalogs.video_streams, &keys, clock.now())
+        .await?;
     let videos =
         Videos { catalog: Arc::clone(&catalogs.video_streams), media: Arc::clone(&video_media) };
     let load_counters = LoadCounters::default();
@@ -255,7 +258,7 @@ pub(crate) async fn serve(
     let delivery_errors = DeliveryErrors::default();
     let (invalid, statuses) = (delivery_errors.clone(), context.statuses.clone());
     let video_endpoint = DataEndpoint::default();
-    let video_store = videos.store(&shared, warm_buckets);
+    let video_store = videos.store(&shared, Arc::clone(&warm_buckets));
     let video_reports = video_tasks::Reports::default();
     let budgets = Budgets::of_standalone().with_flags(args.memory_requests, args.memory_events);
     let memory = RequestMemory::new(budgets, &mut registry);
@@ -441,6 +444,7 @@ pub(crate) async fn serve(
             console_url: (!args.no_console).then(|| format!("{}/console/", video_endpoint.get())),
         },
         video_reports,
+        warm_erasures::WarmErasures::start(&args.data_dir, warm_buckets),
     );
     for line in applied.iter().chain(&wanted.notes).chain(&wanted.directory_notes(&files_dir)) {
         tracing::info!("{line}");
@@ -458,7 +462,7 @@ pub(crate) async fn serve(
         accounts: Arc::new(OneAccount { services, authenticator, id: args.account() }),
         local_clients: local_clients(&args),
         tls,
-        plain_text: crate::server::PlainText::Refused,
+        plain_text: if args.allow_plain_text { PlainText::Allowed } else { PlainText::Refused },
         memory,
         readiness: readiness.clone(),
         local_metrics: Some(registry),

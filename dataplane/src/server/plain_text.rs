@@ -18,7 +18,6 @@ pub(crate) enum PlainText {
     /// Those of a forwarded port. Kubernetes encrypts their bytes up to the node, and connects from within the pod.
     #[cfg_attr(not(feature = "kubernetes"), allow(dead_code))]
     Forwarded,
-    #[cfg_attr(not(feature = "kubernetes"), allow(dead_code))]
     Allowed,
 }
 

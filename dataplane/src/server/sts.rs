@@ -42,6 +42,10 @@ pub(super) async fn call(
                  owner: &Caller,
                  source: KeySource,
                  source_expires: Option<UnixMillis>| {
+        if !(peer.is_secure || peer.is_local() || peer.is_plain_text_allowed) {
+            let message = "A temporary key would cross the network in plain text. Start Leat with --tls-cert and --tls-key, or with --allow-plain-text.";
+            return Err(ApiError::new(ErrorCode::AccessDenied, message));
+        }
         check_account(accounts, role, owner)?;
         let key = authenticator.issue(source, role.expires(now, source_expires), rand::random());
         let key = key.ok_or_else(|| {

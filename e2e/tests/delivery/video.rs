@@ -1,5 +1,8 @@
 //! The analysis of video: detections, alerts and notifications in streams and at a webhook, images in a bucket.
 
+use std::process::Command;
+use std::time::Duration;
+
 use e2e::destinations::{Server, servers};
 
 use crate::{CREDENTIALS, Site};
@@ -74,6 +77,32 @@ spec:
     site.python(&leat, "video/video_warm_storage.py", &[&leat.endpoint(), "read"]);
     assert!(site.s3.keys("lake").unwrap().pop().unwrap().ends_with(extension));
     leat.stop().unwrap();
+
+    // The fragments go with the last of the original and its copy, also if the bucket is down at first.
+    let (original, copy) = (site.directory.path().join("data"), site.directory.path().join("copy"));
+    assert!(Command::new("cp").arg("-r").args([&original, &copy]).status().unwrap().success());
+    let start = |data_dir| e2e::Leat::start(&e2e::Start::on(data_dir)).unwrap();
+    let delete = |site: &Site, leat: &e2e::Leat| {
+        let mut command = Command::new(e2e::program());
+        command.args(["delete", "videostream", "archive", "--endpoint", &leat.endpoint()]);
+        assert!(site.client(command, &leat.endpoint()).status().unwrap().success());
+    };
+    let wait_for_keys = |site: &Site, is_wanted: &dyn Fn(&[String]) -> bool| {
+        let look = || Ok(Some(site.s3.keys("lake")?).filter(|keys| is_wanted(keys)));
+        e2e::cluster::wait("the objects", Duration::from_secs(60), look).unwrap()
+    };
+    let of_copy = start(&copy);
+    let shared = wait_for_keys(&site, &|keys| keys.iter().any(|it| it.contains("/shared/copy-")));
+    let of_original = start(&original);
+    delete(&site, &of_original);
+    let kept = wait_for_keys(&site, &|keys| keys.iter().any(|it| it.ends_with("/no-original")));
+    assert_eq!(kept.len(), shared.len() + 1);
+    site.s3.kill();
+    delete(&site, &of_copy);
+    of_copy.stop().unwrap();
+    site.s3.restart().unwrap();
+    let _of_copy = start(&copy);
+    wait_for_keys(&site, &|keys| matches!(keys, [foreign] if foreign.ends_with("/0-notes.txt")));
 }
 
 mod model {

@@ -94,6 +94,24 @@ fn a_manifest_written_by_powershell_is_read_and_errors_name_the_field() {
 }
 
 #[test]
+fn another_machine_gets_a_temporary_key_in_plain_text_only_if_that_is_allowed() {
+    let form = "Action=AssumeRole&Version=2011-06-15&RoleArn=arn:aws:iam::000000000000:role/a&RoleSessionName=ab";
+    for (options, client, wanted) in [
+        (&[][..], "127.0.0.1", "<SecretAccessKey>"),
+        (&[], "127.0.0.2", "--allow-plain-text"),
+        (&["--allow-plain-text"], "127.0.0.2", "<SecretAccessKey>"),
+    ] {
+        let (_directory, leat) = start(options);
+        let mut curl = std::process::Command::new("curl");
+        curl.args(["--silent", "--noproxy", "*", "--interface", client, "--data", form]);
+        curl.args(["--aws-sigv4", "aws:amz:us-east-1:sts", "--user", "any:any"]);
+        let answer = curl.arg(leat.as_ref().unwrap().endpoint()).output().unwrap().stdout;
+        let answer = String::from_utf8(answer).unwrap();
+        assert!(answer.contains(wanted), "{options:?} {client}: {answer}");
+    }
+}
+
+#[test]
 fn without_credentials_leat_only_listens_on_loopback() {
     let (_directory, leat) = start(&["--listen", "0.0.0.0:0"]);
     let error = leat.err().unwrap();

@@ -21,7 +21,7 @@ use serde_json::{Value, json};
 
 use super::shared::{ControllerParts, Kind, Reconciled, Reconciler};
 use super::volume_claim::is_ending;
-use super::{analytics_snapshot, delivery_stream, erase_objects};
+use super::{analytics_snapshot, delivery_stream, erase_objects, video_stream};
 use crate::execute::{self, ExecuteError};
 use crate::metrics::{Outcome, ReconciledKind};
 use crate::observe::{DELETED_IN, claim_name};
@@ -33,7 +33,7 @@ use crate::trash::{Entry, set_of};
 const WAIT_PAUSE: Duration = Duration::from_secs(2);
 /// The pause for a request that has waited for longer than this.
 const LONG_PAUSE: Duration = Duration::from_mins(1);
-/// The time in which the pod of a deleted application may still upload its state.
+/// The time in which the pod of a deleted application or video stream may still upload.
 const LAST_UPLOAD_MAX: Duration = Duration::from_secs(40);
 const LOOK_PAUSE: Duration = Duration::from_hours(1);
 /// The time limit for deleting checkpoints, and the files of a snapshot.
@@ -295,11 +295,14 @@ async fn erase(parts: &ControllerParts, entry: &Entry, overdue: Duration) -> Wai
     let has_copy = live.is_some_and(|it| annotated_uid(&it.metadata) == Some(&deleted.first_uid));
     let failure = match deleted.kind.as_str() {
         "Stream" => return erase_stream(parts, deleted, &parse(&stored)?).await,
-        "AnalyticsApp" => {
+        "AnalyticsApp" | "VideoStream" => {
             let waits = release_volumes(parts, deleted, &parts.trash.kept(deleted).await?).await?;
-            let (app, default) =
-                (parse::<AnalyticsApp>(&stored)?, parts.settings.tiered_storage.as_ref());
-            if has_copy || !has_state_to_erase(&app.spec, default) {
+            let default = parts.settings.tiered_storage.as_ref();
+            let has_objects = match deleted.kind == "VideoStream" {
+                true => video_stream::has_objects_to_erase(parts, &parse(&stored)?),
+                false => has_state_to_erase(&parse::<AnalyticsApp>(&stored)?.spec, default),
+            };
+            if has_copy || !has_objects {
                 return Ok(waits);
             }
             if SystemClock.now().since(UnixMillis(deleted.deleted_ms)) < LAST_UPLOAD_MAX {
@@ -315,7 +318,11 @@ async fn erase(parts: &ControllerParts, entry: &Entry, overdue: Duration) -> Wai
             delivery_stream::forget(&stream, &consumers, parts).await.err()
         }
         "AnalyticsSnapshot" if !has_copy => {
-            let directory = parse::<AnalyticsSnapshot>(&stored)?.status.and_then(|it| it.directory);
+            let snapshot: AnalyticsSnapshot = parse(&stored)?;
+            if analytics_snapshot::has_lost_key(parts, &snapshot).await? {
+                return Ok(None);
+            }
+            let directory = snapshot.status.and_then(|it| it.directory);
             let Some(task) = directory.map(StorageTask::Delete) else { return Ok(None) };
             let ended = analytics_snapshot::run_task(parts, &deleted.namespace, &task).await;
             ended.err().map(|it| it.message)

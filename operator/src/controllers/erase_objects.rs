@@ -1,4 +1,4 @@
-//! Deletes the objects of a stream or an SQL application that is gone, by a Job: only the data plane knows the layout of buckets and their protocols.
+//! Deletes the objects of a stream, a video stream or an SQL application that is gone, by a Job: only the data plane knows the layout of buckets and their protocols.
 
 use std::collections::BTreeMap;
 
@@ -118,8 +118,10 @@ async fn own_secrets(
     namespace: &str,
     resource: &Value,
 ) -> kube::Result<Result<Value, String>> {
+    // Both have the same fields for their bucket.
+    let field = if resource["kind"] == "VideoStream" { "warmStorage" } else { "tieredStorage" };
     let (settings, own) =
-        (&parts.settings, TieredStorage::deserialize(&resource["spec"]["tieredStorage"]).ok());
+        (&parts.settings, TieredStorage::deserialize(&resource["spec"][field]).ok());
     let mut tiers = own.iter().chain(&settings.tiered_storage);
     let tier = tiers.find(|it| BucketLocation::of(it.bucket_fields()).is_some());
     let secrets: Api<Secret> = Api::namespaced(parts.client.clone(), namespace);

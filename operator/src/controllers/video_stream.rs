@@ -4,7 +4,7 @@ use kube::core::DeserializeGuard;
 use kube::runtime::reflector::{ObjectRef, Store};
 use kube::runtime::watcher;
 use kube::{Api, ResourceExt};
-use resource_rules::names;
+use resource_rules::{names, warm_storage};
 use resources::{Stream, VideoStream};
 
 use super::shared::{ControllerParts, Kind, Reconciled, Reconciler};
@@ -25,11 +25,16 @@ pub(crate) async fn run(parts: ControllerParts) {
     parts.run(controller, VideoStreams(all)).await;
 }
 
+pub(super) fn has_objects_to_erase(parts: &ControllerParts, stream: &VideoStream) -> bool {
+    let (own, default) = (&stream.spec.warm_storage, parts.settings.tiered_storage.as_ref());
+    own.as_ref().is_some_and(|own| warm_storage::erases_objects(own, default))
+}
+
 impl Reconciler for VideoStreams {
     type Resource = VideoStream;
 
     async fn reconcile(&self, parts: &ControllerParts, stream: &VideoStream) -> Reconciled {
-        if let Some(ended) = parts.guard(stream, false).await? {
+        if let Some(ended) = parts.guard(stream, has_objects_to_erase(parts, stream)).await? {
             return Ok(ended);
         }
         let media = ObjectRef::new(&names::media_stream(&stream.name_any()));

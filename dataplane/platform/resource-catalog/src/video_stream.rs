@@ -34,6 +34,9 @@ pub struct VideoStream {
     /// A text of the producer, which only the AWS API returns.
     pub device_name: Option<String>,
     pub session_key: SessionKey,
+    /// Tells a copy, as from a backup, from its original and from other copies. All have the same uid.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub copy_id: Option<u64>,
 }
 
 /// The key that signs the session tokens of a video stream. A new key ends all sessions. `Debug` does not show it.
@@ -102,6 +105,7 @@ impl CatalogResource for resources::VideoStream {
             device_name: aws_only::read(self).remove(DEVICE_NAME),
             // Gateways derive it from the master keys, because many users may read the resource.
             session_key: SessionKey([0; 4]),
+            copy_id: resource_rules::uid(&self.metadata).filter(|id| Some(*id) != self.first_id()),
             ..self.new_entry(header)
         })
     }
@@ -133,6 +137,7 @@ impl LocalResource for resources::VideoStream {
             tags: BTreeMap::new(),
             device_name: None,
             session_key: SessionKey(rand::random()),
+            copy_id: None,
         }
     }
 

@@ -14,6 +14,8 @@ use crate::keyring::DataKey;
 
 /// The id of the key that AWS manages itself, and that clients use by default.
 const DEFAULT_ID: &str = "alias/aws/kinesis";
+/// AWS's key for video. It means the default key, unless the file has its own.
+const VIDEO_ID: &str = "alias/aws/kinesisvideo";
 const KEY_BYTES: usize = 32;
 /// The format version of a wrapped key: version, nonce, encrypted key, tag.
 const VERSION: u8 = 1;
@@ -229,7 +231,8 @@ impl MasterKeys {
 
     fn find(&self, key_id: &str) -> Option<LessSafeKey> {
         let wanted = bare_id(key_id);
-        self.keys.iter().find(|(id, _)| id == wanted).map(|(_, key)| aes(key))
+        let found = self.keys.iter().find(|(id, _)| id == wanted).map(|(_, key)| aes(key));
+        found.or_else(|| (wanted == VIDEO_ID).then(|| self.find(DEFAULT_ID))?)
     }
 }
 
@@ -279,6 +282,7 @@ mod tests {
         let (one, other) = (MasterKeys::new_file(), MasterKeys::new_file());
         assert_ne!(one, other);
         assert!(MasterKeys::parse(&one).unwrap().contains("alias/aws/kinesis"));
+        assert!(MasterKeys::parse(&one).unwrap().contains("alias/aws/kinesisvideo"));
     }
 
     #[test]

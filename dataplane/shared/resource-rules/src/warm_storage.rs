@@ -1,5 +1,6 @@
 //! The bucket of a video stream's warm storage.
 
+use resources::DeletionPolicy;
 use resources::pods::SecretRef;
 use resources::tiered_storage::TieredStorage;
 use resources::video_stream::WarmStorage;
@@ -22,6 +23,13 @@ pub fn location(
     BucketLocation::of(own.bucket_fields())
         .or_else(default)
         .ok_or_else(|| no_bucket("spec.warmStorage"))
+}
+
+/// True if the fragments in the bucket go with their video stream. Those in a default bucket follow its policy.
+#[must_use]
+pub fn erases_objects(own: &WarmStorage, default: Option<&TieredStorage>) -> bool {
+    BucketLocation::of(own.bucket_fields()).is_some()
+        || default.is_some_and(|it| it.deletion_policy != Some(DeletionPolicy::Retain))
 }
 
 /// Returns the Secrets with which a gateway reads a bucket, beginning with the credentials. Returns `None` if the bucket has no

@@ -12,6 +12,7 @@ use anyhow::Context;
 use catalog::LocalCatalog;
 use encryption::MasterKeys;
 use model::UnixMillis;
+use resource_catalog::{VideoCatalog, VideoStream};
 use shard_manager::{ForkedUid, fork_streams, fork_tables};
 use storage::crashsafe;
 
@@ -23,6 +24,7 @@ pub(crate) const OF_BACKUP: &str = "backup\n";
 pub(super) async fn fork_if_copied(
     data_dir: &Path,
     [streams, sources, tables]: [&LocalCatalog; 3],
+    videos: &VideoCatalog,
     keys: &MasterKeys,
     now: UnixMillis,
 ) -> anyhow::Result<()> {
@@ -47,6 +49,9 @@ pub(super) async fn fork_if_copied(
     fork_streams(streams, &shards, ForkedUid::New, keys, now).await?;
     fork_streams(sources, &shards, ForkedUid::Same, keys, now).await?;
     fork_tables(tables).await?;
+    for video in videos.list(None, usize::MAX) {
+        videos.replace(VideoStream { copy_id: Some(rand::random()), ..(*video).clone() }).await?;
+    }
     write(&file).with_context(|| format!("write {}", file.display()))
 }
 

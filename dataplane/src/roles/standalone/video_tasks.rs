@@ -11,6 +11,8 @@ use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use video_analysis::{Context, VideoTasks};
 
+use super::warm_erasures::WarmErasures;
+
 /// Changes that come together cause one restart of a task.
 const DEBOUNCE: Duration = Duration::from_millis(50);
 const REPORT_INTERVAL: Duration = Duration::from_secs(1);
@@ -28,6 +30,7 @@ pub(super) fn start(
     catalog: Arc<VideoCatalog>,
     context: Context,
     reports: Reports,
+    mut erasures: WarmErasures,
 ) -> RunningTasks {
     let (stopping, mut stopped) = watch::channel(false);
     let mut tasks = VideoTasks::new(context);
@@ -43,8 +46,9 @@ pub(super) fn start(
                     }
                     tokio::time::sleep(DEBOUNCE).await;
                     changes.mark_unchanged();
-                    all = catalog.list(None, usize::MAX);
+                    let before = std::mem::replace(&mut all, catalog.list(None, usize::MAX));
                     tasks.reconcile(&all).await;
+                    erasures.follow(&before, &all);
                 }
                 () = tokio::time::sleep(REPORT_INTERVAL), if !all.is_empty() => {
                     let progress = all.iter().filter_map(|it| Some((it.uid, tasks.progress(it.uid)?)));
@@ -55,6 +59,7 @@ pub(super) fn start(
             }
         }
         tasks.stop().await;
+        erasures.follow(&all, &catalog.list(None, usize::MAX));
     });
     RunningTasks { stopping, task }
 }

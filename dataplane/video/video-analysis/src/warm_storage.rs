@@ -14,6 +14,10 @@ const RETRY_PAUSE: Duration = Duration::from_secs(10);
 
 /// Runs until it is dropped.
 pub(crate) async fn expire(bucket: WarmBucket, context: Arc<Context>, stream: Arc<VideoStream>) {
+    while let Err(error) = bucket.mark_as_shared().await {
+        tracing::warn!(video_stream = %stream.name, "marking the folder in warm storage failed, will retry: {error}");
+        tokio::time::sleep(RETRY_PAUSE).await;
+    }
     loop {
         // A new video stream has no storage yet, and other errors of its storage are reported by the copying.
         let Ok(expired) = context.video.expired_before(&stream).await else {

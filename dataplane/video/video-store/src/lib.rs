@@ -36,4 +36,4 @@ pub use reader::{FragmentReader, FragmentReaderError};
 pub use recording::{PART_BYTES, Recording, RecordingStep, StorageError};
 pub use store::{FragmentRange, FragmentStore, Indexed, MediaReadError};
 pub use video_store::{NotReady, VideoStore, VideoStoreOptions};
-pub use warm_bucket::WarmBucket;
+pub use warm_bucket::{WarmBucket, WarmFolder};

@@ -3,6 +3,8 @@
 //! ```text
 //!  PREFIXNAME-UID/NUMBER.mkv         a fragment as its producer sent it
 //!  PREFIXNAME-UID/NUMBER.encrypted   the header and the rest of a fragment, sealed with the key in its entry
+//!  PREFIXNAME-UID/shared/copy-ID     a copy of the video stream, as from a backup, reads these fragments too
+//!  PREFIXNAME-UID/shared/no-original the original is deleted, so the last copy erases the folder
 //! ```
 //!
 //! Keys are in the order of the fragment numbers, and so of their times.
@@ -12,10 +14,12 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use encryption::FileKey;
-use model::UnixMillis;
+use model::{StreamName, StreamUid, UnixMillis};
 use resource_catalog::VideoStream;
 use resource_rules::delivery::Bucket;
 use resource_rules::warm_storage;
+use resources::video_stream::WarmStorage;
+use serde::{Deserialize, Serialize};
 
 use crate::buckets::Buckets;
 use crate::entry::{FragmentEntry, StoredFragment};
@@ -23,11 +27,53 @@ use crate::fragment_number::FragmentNumber;
 
 const PLAIN: &str = "mkv";
 const ENCRYPTED: &str = "encrypted";
+const SHARED: &str = "shared/";
+const NO_ORIGINAL: &str = "no-original";
 /// The time for a read with its retries. Players do not wait for longer.
 const READ_MAX: Duration = Duration::from_secs(20);
 const REQUEST_MAX: Duration = Duration::from_secs(300);
 /// S3 lists and deletes at most this number of keys in one request.
 const KEYS_MAX: usize = 1_000;
+
+/// What leads to the folder of a video stream, also when that is deleted.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct WarmFolder {
+    pub name: StreamName,
+    pub uid: StreamUid,
+    copy_id: Option<u64>,
+    storage: WarmStorage,
+}
+
+impl WarmFolder {
+    /// `None` if the video stream has no warm storage.
+    #[must_use]
+    pub fn of(stream: &VideoStream) -> Option<WarmFolder> {
+        let (name, storage) = (stream.name.clone(), stream.spec.warm_storage.clone()?);
+        Some(WarmFolder { name, uid: stream.uid, copy_id: stream.copy_id, storage })
+    }
+
+    /// Deletes the fragments of a deleted video stream, unless they are to stay or another one needs them.
+    ///
+    /// # Errors
+    /// A message for people. The call can be repeated.
+    pub async fn erase(&self, buckets: &Arc<Buckets>) -> Result<(), String> {
+        match warm_storage::erases_objects(&self.storage, buckets.default.as_ref()) {
+            true => self.open(buckets).erase().await,
+            false => Ok(()),
+        }
+    }
+
+    fn open(&self, buckets: &Arc<Buckets>) -> WarmBucket {
+        let location = warm_storage::location(&self.storage, buckets.default.as_ref());
+        let folder = location.as_ref().map(|it| it.folder(self.name.as_str(), self.uid.0) + "/");
+        WarmBucket {
+            buckets: Arc::clone(buckets),
+            folder: folder.unwrap_or_default(),
+            bucket: location.map(|it| Arc::new(it.bucket)).map_err(|error| error.to_string()),
+            mark: self.copy_id.map(|id| format!("copy-{id:016x}")),
+        }
+    }
+}
 
 /// Errors are messages for people.
 #[derive(Clone)]
@@ -37,6 +83,8 @@ pub struct WarmBucket {
     bucket: Result<Arc<Bucket>, String>,
     /// The start of all keys, with a slash at its end.
     folder: String,
+    /// The name of the object with which a copy of a video stream keeps the folder.
+    mark: Option<String>,
 }
 
 /// How much of a fragment is read.
@@ -57,15 +105,42 @@ impl WarmBucket {
     /// `None` if the video stream has no warm storage.
     #[must_use]
     pub fn of(stream: &VideoStream, buckets: &Arc<Buckets>) -> Option<WarmBucket> {
-        let own = stream.spec.warm_storage.as_ref()?;
-        let location = warm_storage::location(own, buckets.default.as_ref());
-        let folder =
-            location.as_ref().map(|it| it.folder(stream.name.as_str(), stream.uid.0) + "/");
-        Some(WarmBucket {
-            buckets: Arc::clone(buckets),
-            folder: folder.unwrap_or_default(),
-            bucket: location.map(|it| Arc::new(it.bucket)).map_err(|error| error.to_string()),
-        })
+        Some(WarmFolder::of(stream)?.open(buckets))
+    }
+
+    /// Keeps the original from erasing the folder, if the video stream is a copy.
+    pub async fn mark_as_shared(&self) -> Result<(), String> {
+        match &self.mark {
+            Some(mark) => self.put_mark(mark).await,
+            None => Ok(()),
+        }
+    }
+
+    async fn put_mark(&self, mark: &str) -> Result<(), String> {
+        let (client, key) = (self.client().await?, format!("{}{SHARED}{mark}", self.folder));
+        within(REQUEST_MAX, client.url(&key), client.put(&key, Bytes::new())).await
+    }
+
+    async fn erase(&self) -> Result<(), String> {
+        let (client, shared) = (self.client().await?, format!("{}{SHARED}", self.folder));
+        let url = client.url(&self.folder);
+        // Of two that are deleted at the same time, at least one then sees that the other is gone.
+        match &self.mark {
+            Some(mark) => {
+                within(REQUEST_MAX, url.clone(), client.delete(&[format!("{shared}{mark}")]))
+                    .await?
+            }
+            None => self.put_mark(NO_ORIGINAL).await?,
+        }
+        let marks = within(REQUEST_MAX, url.clone(), client.list(&shared, "", 2)).await?;
+        if !matches!(&marks[..], [only] if only.name == NO_ORIGINAL) {
+            tracing::warn!(
+                "{url} stays, because another copy of the deleted video stream may need it"
+            );
+            return Ok(());
+        }
+        self.delete_before(UnixMillis(u64::MAX)).await?;
+        within(REQUEST_MAX, url, client.delete(&[format!("{shared}{NO_ORIGINAL}")])).await
     }
 
     /// Stores the copy of a fragment.

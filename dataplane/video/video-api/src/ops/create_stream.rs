@@ -1,7 +1,7 @@
 //! CreateStream. It returns once the stream accepts media, because producers send it at once.
 
 use aws_protocol::ApiError;
-use aws_protocol::shapes::{Anything, Within, shapes};
+use aws_protocol::shapes::{Anything, Nested, Within, shapes};
 use aws_service::{Body, Permission, ResourceTarget, invalid_argument};
 use model::{StreamName, StreamUid};
 use resource_catalog::{SessionKey, VideoStream};
@@ -10,6 +10,7 @@ use resources::video_stream::VideoStreamSpec;
 use serde_json::{Value, json};
 
 use super::tags::{self, Tags};
+use super::update_stream_storage_configuration::{Configuration, no_bucket};
 use super::{RETENTION_HOURS_MAX, check_request};
 use crate::errors::VIDEO_STREAM;
 use crate::service::VideoService;
@@ -24,6 +25,7 @@ shapes! {
         KmsKeyId: String, Never, KEY_ID;
         DataRetentionInHours: i64, Never, Within(0..=RETENTION_HOURS_MAX);
         Tags: Tags, Never, Anything;
+        StreamStorageConfiguration: Configuration, Never, Nested;
     }
 }
 
@@ -43,8 +45,10 @@ pub(crate) async fn run(
     name: StreamName,
     request: Request,
 ) -> Result<Body<Value>, ApiError> {
-    // The name of AWS's own key, which producers can pass, means the default.
-    let key_id = request.KmsKeyId.filter(|key_id| !key_id.ends_with("aws/kinesisvideo"));
+    if request.StreamStorageConfiguration.is_some_and(|it| it.is_warm()) {
+        return Err(no_bucket());
+    }
+    let key_id = request.KmsKeyId;
     if let Some(key_id) = key_id.as_ref().filter(|key_id| !(service.options.has_key)(key_id)) {
         return Err(invalid_argument(format!("KmsKeyId: there is no master key {key_id}.")));
     }
@@ -64,6 +68,7 @@ pub(crate) async fn run(
         },
         tags: request.Tags.unwrap_or_default(),
         device_name: request.DeviceName,
+        copy_id: None,
         session_key: SessionKey([random(), random(), random(), random()]),
     };
     let created = service.catalog().create(stream).await;

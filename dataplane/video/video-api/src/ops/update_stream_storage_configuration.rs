@@ -26,6 +26,16 @@ shapes! {
     }
 }
 
+impl Configuration {
+    pub(super) fn is_warm(&self) -> bool {
+        self.DefaultStorageTier.as_deref() == Some("WARM")
+    }
+}
+
+pub(super) fn no_bucket() -> ApiError {
+    invalid_argument("The tier WARM needs a bucket: set spec.warmStorage of the VideoStream.")
+}
+
 pub(crate) const PERMISSION: Permission = Permission::new("update");
 
 pub(crate) fn check(call: &Call<'_>) -> Result<(VideoTarget, Request), ApiError> {
@@ -39,17 +49,12 @@ pub(crate) async fn run(
     stream: Arc<VideoStream>,
     request: Request,
 ) -> Result<Body<Value>, ApiError> {
-    let tier = request.StreamStorageConfiguration.and_then(|it| it.DefaultStorageTier);
-    let is_warm = tier.as_deref() == Some("WARM");
+    let is_warm = request.StreamStorageConfiguration.is_some_and(|it| it.is_warm());
     let update = |stream: &mut VideoStream| {
         check_version(stream, request.CurrentVersion.as_ref())?;
         match &mut stream.spec.warm_storage {
             Some(warm) => warm.enabled = Some(is_warm),
-            None if is_warm => {
-                return Err(invalid_argument(
-                    "The tier WARM needs a bucket: set spec.warmStorage of the VideoStream.",
-                ));
-            }
+            None if is_warm => return Err(no_bucket()),
             None => {}
         }
         Ok(true)
