@@ -4,8 +4,8 @@ use base64_simd::STANDARD as BASE64;
 use flink_client::AppCertificate;
 use k8s_openapi::api::core::v1::Secret;
 use kube::{Api, Client};
+use operator_core::ProgramKeys;
 use operator_core::manifests::FlinkStorage;
-use operator_core::{BUCKET_KEY_ENTRIES, ProgramKeys};
 use serde_json::{Value, json};
 
 /// The keys in the Secret of an application, or new ones.
@@ -18,7 +18,6 @@ pub(crate) fn program_keys(
     ProgramKeys {
         access: access.unwrap_or_else(new_access_key),
         tls: (tls.certificate, tls.key),
-        former_bucket: pair(secret, BUCKET_KEY_ENTRIES),
         bucket,
     }
 }

@@ -2135,6 +2135,17 @@ spec:
                     x-kubernetes-validations:
                     - message: set accountKeyRef or sasTokenRef, not both
                       rule: '!has(self.accountKeyRef) || !has(self.sasTokenRef)'
+                  deletionPolicy:
+                    description: |-
+                      What happens to the records when the stream is deleted. Delete: they are deleted, after
+                      the installation's keepDeletedHours if Kubernetes deletes the stream. Retain: volumes
+                      stay until their PersistentVolumeClaims are deleted, and objects until you delete them. Delete
+                      when not set.
+                    enum:
+                    - Delete
+                    - Retain
+                    nullable: true
+                    type: string
                   directory:
                     description: A directory. Only for leat standalone.
                     nullable: true

@@ -258,7 +258,12 @@ pub(crate) async fn serve(
     let delivery_errors = DeliveryErrors::default();
     let (invalid, statuses) = (delivery_errors.clone(), context.statuses.clone());
     let video_endpoint = DataEndpoint::default();
-    let video_store = videos.store(&shared, Arc::clone(&warm_buckets));
+    let (deleted, erasures) = warm_erasures::WarmErasures::start(
+        &args.data_dir,
+        Arc::clone(&warm_buckets),
+        &*videos.catalog,
+    );
+    let video_store = videos.store(&shared, warm_buckets).with_erasures(deleted);
     let video_reports = video_tasks::Reports::default();
     let budgets = Budgets::of_standalone().with_flags(args.memory_requests, args.memory_events);
     let memory = RequestMemory::new(budgets, &mut registry);
@@ -444,7 +449,7 @@ pub(crate) async fn serve(
             console_url: (!args.no_console).then(|| format!("{}/console/", video_endpoint.get())),
         },
         video_reports,
-        warm_erasures::WarmErasures::start(&args.data_dir, warm_buckets),
+        erasures,
     );
     for line in applied.iter().chain(&wanted.notes).chain(&wanted.directory_notes(&files_dir)) {
         tracing::info!("{line}");

@@ -1,5 +1,6 @@
 //! The analysis of video: detections, alerts and notifications in streams and at a webhook, images in a bucket.
 
+use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 
@@ -81,10 +82,14 @@ spec:
     // The fragments go with the last of the original and its copy, also if the bucket is down at first.
     let (original, copy) = (site.directory.path().join("data"), site.directory.path().join("copy"));
     assert!(Command::new("cp").arg("-r").args([&original, &copy]).status().unwrap().success());
-    let start = |data_dir| e2e::Leat::start(&e2e::Start::on(data_dir)).unwrap();
+    let with_secret = site.start(&[]);
+    let start = |data_dir: &Path| {
+        e2e::Leat::start(&e2e::Start { data_dir: data_dir.to_owned(), ..with_secret.clone() })
+            .unwrap()
+    };
     let delete = |site: &Site, leat: &e2e::Leat| {
         let mut command = Command::new(e2e::program());
-        command.args(["delete", "videostream", "archive", "--endpoint", &leat.endpoint()]);
+        command.args(["delete", "videostream", "archive", "--yes", "--endpoint", &leat.endpoint()]);
         assert!(site.client(command, &leat.endpoint()).status().unwrap().success());
     };
     let wait_for_keys = |site: &Site, is_wanted: &dyn Fn(&[String]) -> bool| {

@@ -34,7 +34,7 @@ fn gateways_play_parts_and_fragments_in_warm_storage() {
         let done = client.env("AWS_ENDPOINT_URL_S3", &s3).output().unwrap();
         assert!(done.status.success(), "{}", String::from_utf8_lossy(&done.stderr));
     }
-    let delete = ["delete", "videostream", "archive", "--endpoint", &fixture.endpoint];
+    let delete = ["delete", "videostream", "archive", "--yes", "--endpoint", &fixture.endpoint];
     fixture.run_client(&e2e::program(), &delete);
     let is_erased =
         || Ok(site.s3.keys("lake")?.iter().all(|it| it.ends_with(".txt")).then_some(()));

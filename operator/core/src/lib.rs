@@ -21,11 +21,11 @@ mod video;
 mod workload;
 
 pub use analytics::flink::{
-    BUCKET_KEY_ENTRIES, EndedTask, FlinkChildren, FlinkDecision, FlinkLoad, FlinkObserved,
-    JobObserved, JobRequest, LoadHistory, NamedStream, ProgramKeys, RunSettings, SnapshotObserved,
-    SnapshotProgress, SnapshotStep, StorageTask, TaskFailure, autoscales, choose_parallelism,
-    decide_flink, decide_snapshot, flink_config_maps, flink_job_id, flink_job_record,
-    snapshot_source, snapshot_trigger,
+    EndedTask, FlinkChildren, FlinkDecision, FlinkLoad, FlinkObserved, JobObserved, JobRequest,
+    LoadHistory, NamedStream, ProgramKeys, RunSettings, SnapshotObserved, SnapshotProgress,
+    SnapshotStep, StorageTask, TaskFailure, autoscales, choose_parallelism, decide_flink,
+    decide_snapshot, flink_config_maps, flink_job_id, flink_job_record, snapshot_source,
+    snapshot_trigger,
 };
 pub use analytics::sql::{adopt_claim, has_outdated_claim_template};
 pub use changes::ObjectChange;

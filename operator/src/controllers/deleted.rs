@@ -303,6 +303,7 @@ async fn erase(parts: &ControllerParts, entry: &Entry, overdue: Duration) -> Wai
                 false => has_state_to_erase(&parse::<AnalyticsApp>(&stored)?.spec, default),
             };
             if has_copy || !has_objects {
+                erase_objects::cancel(parts, deleted).await?;
                 return Ok(waits);
             }
             if SystemClock.now().since(UnixMillis(deleted.deleted_ms)) < LAST_UPLOAD_MAX {

@@ -28,8 +28,7 @@ pub(super) async fn run(
     resource: &Value,
     is_last_step: bool,
 ) -> kube::Result<Option<String>> {
-    let (client, settings, name) =
-        (&parts.client, &parts.settings, format!("erase-{}", deleted.id()));
+    let (client, settings, name) = (&parts.client, &parts.settings, job_name(deleted));
     let give_up = |why: String| {
         let Deleted { kind, namespace, name, .. } = deleted;
         tracing::error!(
@@ -105,6 +104,22 @@ pub(super) async fn run(
     };
     unless_it_exists(secrets.create(&post_params(), &secret).await)?;
     waits
+}
+
+/// Stops the Job, because a copy of the resource has appeared that needs the objects.
+pub(super) async fn cancel(parts: &ControllerParts, deleted: &Deleted) -> kube::Result<()> {
+    for namespace in [&deleted.namespace, &parts.settings.namespace] {
+        let (jobs, name) =
+            (Api::<Job>::namespaced(parts.client.clone(), namespace), job_name(deleted));
+        if jobs.get_metadata_opt(&name).await?.is_some() {
+            jobs.delete(&name, &DeleteParams::background()).await?;
+        }
+    }
+    Ok(())
+}
+
+fn job_name(deleted: &Deleted) -> String {
+    format!("erase-{}", deleted.id())
 }
 
 fn end_of(job: &Job) -> Option<&JobCondition> {

@@ -66,7 +66,6 @@ impl From<StateError> for RunError {
     fn from(error: StateError) -> RunError {
         match error {
             StateError::TooLarge(_)
-            | StateError::TooManyMatches(_)
             | StateError::File(ErrorKind::StorageFull | ErrorKind::QuotaExceeded, _) => {
                 RunError::TooLarge(error)
             }

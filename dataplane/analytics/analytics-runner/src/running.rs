@@ -134,8 +134,12 @@ async fn run(parts: RunParts, mut stopped: watch::Receiver<bool>) {
             let removed = block_in_place(|| parts.files.checkpoints.keep_only(None));
             removed.unwrap_or_else(|error| report(&parts, &error.into()));
         }
-        let pause =
-            if matches!(error, RunError::TooLarge(_)) { TOO_LARGE_PAUSE } else { retry_pause };
+        let pause = match error {
+            RunError::TooLarge(_) | RunError::State(analytics::StateError::TooManyMatches(_)) => {
+                TOO_LARGE_PAUSE
+            }
+            _ => retry_pause,
+        };
         if tokio::time::timeout(pause, until_stopped(&mut stopped)).await.is_ok() {
             return;
         }

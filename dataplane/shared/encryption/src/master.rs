@@ -15,7 +15,7 @@ use crate::keyring::DataKey;
 /// The id of the key that AWS manages itself, and that clients use by default.
 const DEFAULT_ID: &str = "alias/aws/kinesis";
 /// AWS's key for video. It means the default key, unless the file has its own.
-const VIDEO_ID: &str = "alias/aws/kinesisvideo";
+const VIDEO_IDS: [&str; 2] = ["alias/aws/kinesisvideo", "aws/kinesisvideo"];
 const KEY_BYTES: usize = 32;
 /// The format version of a wrapped key: version, nonce, encrypted key, tag.
 const VERSION: u8 = 1;
@@ -232,7 +232,7 @@ impl MasterKeys {
     fn find(&self, key_id: &str) -> Option<LessSafeKey> {
         let wanted = bare_id(key_id);
         let found = self.keys.iter().find(|(id, _)| id == wanted).map(|(_, key)| aes(key));
-        found.or_else(|| (wanted == VIDEO_ID).then(|| self.find(DEFAULT_ID))?)
+        found.or_else(|| VIDEO_IDS.contains(&wanted).then(|| self.find(DEFAULT_ID))?)
     }
 }
 

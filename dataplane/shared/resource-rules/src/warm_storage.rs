@@ -25,11 +25,12 @@ pub fn location(
         .ok_or_else(|| no_bucket("spec.warmStorage"))
 }
 
-/// True if the fragments in the bucket go with their video stream. Those in a default bucket follow its policy.
+/// True if the fragments in the bucket go with their video stream.
 #[must_use]
 pub fn erases_objects(own: &WarmStorage, default: Option<&TieredStorage>) -> bool {
-    BucketLocation::of(own.bucket_fields()).is_some()
-        || default.is_some_and(|it| it.deletion_policy != Some(DeletionPolicy::Retain))
+    let of_default = default.filter(|_| BucketLocation::of(own.bucket_fields()).is_none());
+    let policy = own.deletion_policy.or(of_default.and_then(|it| it.deletion_policy));
+    policy != Some(DeletionPolicy::Retain) && location(own, default).is_ok()
 }
 
 /// Returns the Secrets with which a gateway reads a bucket, beginning with the credentials. Returns `None` if the bucket has no
@@ -88,6 +89,26 @@ mod tests {
         let default = default.map(|it| serde_yaml::from_str(it).unwrap());
         let own = serde_yaml::from_str(own).unwrap();
         Some(admit(&own, default.as_ref(), &Bindings::default()).err()?.field.to_string())
+    }
+
+    #[test]
+    fn objects_stay_by_their_own_policy_or_by_that_of_their_default_bucket() {
+        let retaining = Some("{s3: {bucket: all}, deletionPolicy: Retain}");
+        for (own, default, erases) in [
+            ("{s3: {bucket: own}}", retaining, true),
+            ("{s3: {bucket: own}, deletionPolicy: Retain}", None, false),
+            ("{}", Some("{s3: {bucket: all}}"), true),
+            ("{}", retaining, false),
+            ("{deletionPolicy: Delete}", retaining, true),
+            ("{}", None, false),
+        ] {
+            let default = default.map(|it| serde_yaml::from_str(it).unwrap());
+            assert_eq!(
+                erases_objects(&serde_yaml::from_str(own).unwrap(), default.as_ref()),
+                erases,
+                "{own}"
+            );
+        }
     }
 
     #[test]

@@ -191,6 +191,11 @@ pub struct WarmStorage {
     /// A directory. Only for leat standalone.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub directory: Option<DirectoryLocation>,
+
+    /// Whether the objects are deleted with the video stream. When not set, a default bucket has its own
+    /// policy, and any other has Delete.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub deletion_policy: Option<crate::DeletionPolicy>,
 }
 
 impl WarmStorage {

@@ -46,9 +46,13 @@ pub(super) fn start(
                     }
                     tokio::time::sleep(DEBOUNCE).await;
                     changes.mark_unchanged();
-                    let before = std::mem::replace(&mut all, catalog.list(None, usize::MAX));
+                    all = catalog.list(None, usize::MAX);
                     tasks.reconcile(&all).await;
-                    erasures.follow(&before, &all);
+                }
+                Some(folder) = erasures.deleted.recv() => {
+                    all = catalog.list(None, usize::MAX);
+                    tasks.reconcile(&all).await;
+                    erasures.begin(folder);
                 }
                 () = tokio::time::sleep(REPORT_INTERVAL), if !all.is_empty() => {
                     let progress = all.iter().filter_map(|it| Some((it.uid, tasks.progress(it.uid)?)));
@@ -59,7 +63,9 @@ pub(super) fn start(
             }
         }
         tasks.stop().await;
-        erasures.follow(&all, &catalog.list(None, usize::MAX));
+        while let Ok(folder) = erasures.deleted.try_recv() {
+            erasures.begin(folder);
+        }
     });
     RunningTasks { stopping, task }
 }

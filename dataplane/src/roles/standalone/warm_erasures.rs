@@ -6,12 +6,14 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::Context;
-use resource_catalog::VideoStream;
+use resource_catalog::VideoCatalog;
 use storage::crashsafe;
+use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use video_store::{Buckets, WarmFolder};
 
 const DIRECTORY: &str = "warm-erasures";
+const WAITING_MAX: usize = 100;
 const RETRY_PAUSE: Duration = Duration::from_secs(10);
 /// The bucket or its Secret can be gone for good.
 const RETRIES_MAX: Duration = Duration::from_hours(24);
@@ -20,18 +22,28 @@ const RETRIES_MAX: Duration = Duration::from_hours(24);
 pub(super) struct WarmErasures {
     directory: PathBuf,
     buckets: Arc<Buckets>,
+    pub(super) deleted: mpsc::Receiver<WarmFolder>,
     tasks: JoinSet<()>,
 }
 
 impl WarmErasures {
-    /// Continues the erasures of earlier runs.
-    pub(super) fn start(data_dir: &Path, buckets: Arc<Buckets>) -> WarmErasures {
-        let directory = data_dir.join(DIRECTORY);
+    /// Continues the erasures of earlier runs. The sender is for the folders of further deleted video streams.
+    pub(super) fn start(
+        data_dir: &Path,
+        buckets: Arc<Buckets>,
+        catalog: &VideoCatalog,
+    ) -> (mpsc::Sender<WarmFolder>, WarmErasures) {
+        let (directory, live) = (data_dir.join(DIRECTORY), catalog.list(None, usize::MAX));
         let files = crashsafe::read_dir_clean(&directory).unwrap_or_default();
-        let mut erasures = WarmErasures { directory, buckets, tasks: JoinSet::new() };
+        let (sender, deleted) = mpsc::channel(WAITING_MAX);
+        let mut erasures = WarmErasures { directory, buckets, deleted, tasks: JoinSet::new() };
         for file in files {
-            let read = || anyhow::Ok(serde_json::from_slice(&std::fs::read(&file)?)?);
+            let read = || anyhow::Ok(serde_json::from_slice::<WarmFolder>(&std::fs::read(&file)?)?);
             match read() {
+                // A backup was copied over the directory.
+                Ok(folder) if live.iter().any(|it| it.uid == folder.uid) => {
+                    drop(crashsafe::remove_file(&file))
+                }
                 Ok(folder) => erasures.spawn(folder, file),
                 Err(error) => tracing::error!(
                     "reading {} failed, so its fragments stay: {error:#}",
@@ -39,24 +51,21 @@ impl WarmErasures {
                 ),
             }
         }
-        erasures
+        (sender, erasures)
     }
 
-    /// Erases for the video streams that the catalog has lost while this process ran. A catalog that has lost a file erases nothing.
-    pub(super) fn follow(&mut self, before: &[Arc<VideoStream>], now: &[Arc<VideoStream>]) {
+    /// Begins an erasure. The video stream must not upload any more.
+    pub(super) fn begin(&mut self, folder: WarmFolder) {
         while self.tasks.try_join_next().is_some() {}
-        let folders = before.iter().filter_map(|stream| WarmFolder::of(stream));
-        for folder in folders.filter(|folder| now.iter().all(|it| it.uid != folder.uid)) {
-            let file = self.directory.join(format!("{:016x}.json", folder.uid.0));
-            let write = || {
-                crashsafe::create_dir_all(&self.directory)?;
-                anyhow::Ok(crashsafe::write_file(&file, &serde_json::to_vec(&folder)?)?)
-            };
-            if let Err(error) = write().with_context(|| format!("write {}", file.display())) {
-                tracing::warn!("the erasure of warm storage will not outlast a restart: {error:#}");
-            }
-            self.spawn(folder, file);
+        let file = self.directory.join(format!("{:016x}.json", folder.uid.0));
+        let write = || {
+            crashsafe::create_dir_all(&self.directory)?;
+            anyhow::Ok(crashsafe::write_file(&file, &serde_json::to_vec(&folder)?)?)
+        };
+        if let Err(error) = write().with_context(|| format!("write {}", file.display())) {
+            tracing::warn!("the erasure of warm storage will not outlast a restart: {error:#}");
         }
+        self.spawn(folder, file);
     }
 
     fn spawn(&mut self, folder: WarmFolder, file: PathBuf) {

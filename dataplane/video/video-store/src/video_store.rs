@@ -4,16 +4,17 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use catalog::{Entries, Phase, Stream};
-use model::{Clock, StreamUid, UnixMillis};
+use model::{Clock, UnixMillis};
 use resource_catalog::{VideoCatalog, VideoStream};
 use shard::Shards;
+use tokio::sync::mpsc;
 
 use crate::buckets::Buckets;
 use crate::image_turns::ImageTurns;
 use crate::metrics::Metrics;
 use crate::store::{FragmentStore, INDEX_SHARD, MEDIA_SHARD};
 use crate::stream_state::StreamStates;
-use crate::warm_bucket::WarmBucket;
+use crate::warm_bucket::{WarmBucket, WarmFolder};
 
 /// The longest wait until a new video stream accepts media.
 const CREATE_WAIT_MAX: Duration = Duration::from_secs(10);
@@ -38,6 +39,7 @@ pub struct VideoStoreOptions {
 pub struct VideoStore {
     pub options: Arc<VideoStoreOptions>,
     pub(crate) states: Arc<StreamStates>,
+    erasures: Option<mpsc::Sender<WarmFolder>>,
 }
 
 /// The hidden stream of a video stream does not accept media at the moment.
@@ -49,7 +51,13 @@ impl VideoStore {
     #[must_use]
     pub fn new(options: VideoStoreOptions) -> VideoStore {
         let states = Arc::default();
-        VideoStore { options: Arc::new(options), states }
+        VideoStore { options: Arc::new(options), states, erasures: None }
+    }
+
+    /// Reports the folders of deleted video streams, where no operator erases them.
+    #[must_use]
+    pub fn with_erasures(self, erasures: mpsc::Sender<WarmFolder>) -> VideoStore {
+        VideoStore { erasures: Some(erasures), ..self }
     }
 
     #[must_use]
@@ -89,7 +97,11 @@ impl VideoStore {
     }
 
     /// Drops what this process remembers about a deleted video stream.
-    pub fn forget(&self, stream: StreamUid) {
-        self.states.remove(stream);
+    pub async fn forget(&self, stream: &VideoStream) {
+        self.states.remove(stream.uid);
+        if let Some((erasures, folder)) = self.erasures.as_ref().zip(WarmFolder::of(stream)) {
+            // The receiver outlives all requests.
+            let _ = erasures.send(folder).await;
+        }
     }
 }

@@ -44,7 +44,7 @@ use serde_json::Value;
 pub use access::NamedStream;
 pub use autoscaling::{FlinkLoad, LoadHistory, autoscales, choose_parallelism};
 pub use lifecycle::{FlinkObserved, JobObserved, JobRequest, SnapshotProgress};
-pub use run::{BUCKET_KEY_ENTRIES, RunSettings};
+pub use run::RunSettings;
 pub use snapshot::{
     EndedTask, SnapshotObserved, SnapshotStep, StorageTask, TaskFailure, decide_snapshot,
     snapshot_source, snapshot_trigger,
@@ -96,8 +96,6 @@ pub struct ProgramKeys {
     pub tls: (String, String),
     /// The id and the secret of the namespace's key for the chart's bucket.
     pub bucket: Option<(String, String)>,
-    /// The key that the pods have now. It stays while the namespace has none, so that the job goes on.
-    pub former_bucket: Option<(String, String)>,
 }
 
 /// The next changes for an application.
@@ -151,12 +149,14 @@ pub fn decide_flink(
         .as_ref()
         .filter(|it| it.secret_name.is_some() && keys.bucket.is_none());
     let no_key = no_key.map(FlinkStorage::missing_key);
-    // The next run could not start, so the one that works goes on.
-    let would_end_run = app.spec.state != Some(AppState::Stopped)
-        && RunSettings::of(app, settings).needs_key_of_namespace(app)
-        && run(app).is_some_and(|run| {
-            run.has_worked && !RunSettings::of_run(run).has_key_of_namespace(app)
-        });
+    // New pods could not start, so those that work go on. A stop without a snapshot needs no key.
+    let is_forced = app.spec.state == Some(AppState::Stopped)
+        && app.spec.snapshots.as_ref().is_some_and(|it| it.skip == Some(true));
+    let would_end_run = run(app).filter(|run| run.has_worked && !is_forced).is_some_and(|run| {
+        [RunSettings::of_run(run), RunSettings::of(app, settings)]
+            .iter()
+            .any(|it| it.needs_key_of_namespace(app))
+    });
     let why = refusal(app, settings, namesake).or_else(|| children.foreign(app));
     if let Some(why) = why.or_else(|| no_key.clone().filter(|_| would_end_run)) {
         let is_down =
@@ -278,8 +278,7 @@ impl Cluster<'_> {
 
     /// The key for the chart's bucket that the pods get.
     fn bucket_key(&self) -> Option<&(String, String)> {
-        let key = self.keys.bucket.as_ref().or(self.keys.former_bucket.as_ref());
-        key.filter(|_| self.run.has_key_of_namespace(self.app))
+        self.keys.bucket.as_ref().filter(|_| self.run.has_key_of_namespace(self.app))
     }
 
     /// The CPU and memory of a TaskManager.

@@ -37,6 +37,6 @@ pub(crate) async fn run(
     check_version(&stream, request.CurrentVersion.as_ref())?;
     let removed = service.catalog().remove(stream.name.clone(), stream.version).await;
     removed.map_err(|error| VIDEO_STREAM.not_changed(&error, service.identity()))?;
-    service.options.store.forget(stream.uid);
+    service.options.store.forget(&stream).await;
     Ok(Body(json!({})))
 }

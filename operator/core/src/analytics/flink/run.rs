@@ -12,7 +12,7 @@ use serde_json::json;
 use crate::manifests::{FlinkStorage, Settings};
 
 /// The entries of the application's Secret with the namespace's key for the chart's bucket.
-pub const BUCKET_KEY_ENTRIES: [&str; 2] = ["s3_access_key_id", "s3_secret_access_key"];
+pub(super) const BUCKET_KEY_ENTRIES: [&str; 2] = ["s3_access_key_id", "s3_secret_access_key"];
 
 /// The property group with the options of a program in Python.
 const PYTHON_GROUP: &str = "kinesis.analytics.flink.run.options";

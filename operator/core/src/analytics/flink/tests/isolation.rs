@@ -29,8 +29,9 @@ fn a_program_gets_only_the_key_and_the_folder_of_its_namespace() {
     assert_eq!(world.file("s3_secret_access_key"), "KEY");
     assert!(world.file("config.yaml").contains("s3a://all/flink/namespaces/shop/fraud-flink-"));
 
+    let mut world = with_bucket_of_chart();
     world.keys.bucket = None;
-    world.settle();
+    (0..2).for_each(|_| world.step());
     let degraded = world
         .app
         .status
@@ -94,7 +95,7 @@ fn another_certificate_or_key_restarts_all_pods_and_a_deleted_key_does_not() {
     let changes: [(Change, bool); 3] = [
         (|keys| keys.tls.0 = "other".to_owned(), true),
         (|keys| keys.bucket = Some(("ID".into(), "OTHER".into())), true),
-        (|keys| keys.former_bucket = keys.bucket.take(), false),
+        (|keys| keys.bucket = None, false),
     ];
     for (change, restarts) in changes {
         let mut world = with_bucket_of_chart();
