@@ -61,6 +61,8 @@ def check_missing_features(endpoint: str, video: Any) -> None:
     assert "HOT" in json.dumps(video.describe_stream_storage_configuration(**gate)["StreamStorageConfiguration"])
     warm = {"CurrentVersion": video.describe_stream(**gate)["StreamInfo"]["Version"], "StreamStorageConfiguration": {"DefaultStorageTier": "WARM"}}
     assert "set spec.warmStorage" in refusal(video.update_stream_storage_configuration, **gate, **warm)
+    tier = warm["StreamStorageConfiguration"]
+    assert "set spec.warmStorage" in refusal(video.create_stream, StreamName="warm", StreamStorageConfiguration=tier)
     assert video.describe_mapped_resource_configuration(**gate)["MappedResourceConfigurationList"] == []
     assert refusal(video.describe_edge_configuration, **gate).startswith("StreamEdgeConfigurationNotFoundException")
     channel = video.create_signaling_channel(ChannelName="door")["ChannelARN"]
@@ -69,12 +71,20 @@ def check_missing_features(endpoint: str, video: Any) -> None:
     assert "PutMedia" in refusal(client("kinesis-video-webrtc-storage", endpoint).join_storage_session, channelArn=channel)
 
 
+def check_key_of_aws(video: Any) -> None:
+    for number, key in enumerate(["alias/aws/kinesisvideo", "aws/kinesisvideo"]):
+        video.create_stream(StreamName=f"secret-{number}", KmsKeyId=key)
+        assert video.describe_stream(StreamName=f"secret-{number}")["StreamInfo"]["KmsKeyId"] == key
+    assert "no master key" in refusal(video.create_stream, StreamName="other", KmsKeyId="alias/my-aws/kinesisvideo")
+
+
 def main(endpoint: str) -> None:
     video = client("kinesisvideo", endpoint)
     video.create_stream(StreamName="gate", DataRetentionInHours=1)
     check_all_are_known(endpoint)
     check_notifications(endpoint, video)
     check_missing_features(endpoint, video)
+    check_key_of_aws(video)
 
 
 main(sys.argv[1])
