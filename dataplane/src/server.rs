@@ -324,7 +324,8 @@ impl Server {
         }
         if from_browser {
             for (name, value) in CORS_HEADERS {
-                headers.insert(name, HeaderValue::from_static(value));
+                // Flink's dashboard has its own.
+                headers.entry(name).or_insert(HeaderValue::from_static(value));
             }
         }
         tracing::debug!(%id, %method, path, status = response.status().as_u16(), "request answered");

@@ -48,7 +48,14 @@ pub(crate) async fn run(
 fn failure(error: &anyhow::Error) -> TaskFailure {
     let is_temporary = error.chain().find_map(|cause| cause.downcast_ref::<object_store::Error>());
     let is_temporary = matches!(is_temporary, Some(object_store::Error::Generic { .. }));
-    let message = error.root_cause().to_string().chars().take(MESSAGE_CHARS_MAX).collect();
+    let message = error.root_cause().to_string();
+    // The rest of S3's document differs for each request, and would make each failure a new one.
+    let code = message.split_once("<Code>").and_then(|(_, rest)| rest.split_once('<'));
+    let message = match code {
+        Some((code, _)) => format!("the bucket answers {code}"),
+        None => message,
+    };
+    let message = message.chars().take(MESSAGE_CHARS_MAX).collect();
     TaskFailure { message, is_temporary }
 }
 
@@ -66,6 +73,8 @@ impl Directory {
         };
         // Parts and whole files can take longer than the default limit.
         let builder = server.client_for(&directory.bucket)?.with_config("timeout".parse()?, "1h");
+        // Some servers refuse DeleteObjects to a key that may write only in one folder.
+        let builder = builder.with_disable_bulk_delete(true);
         let (bucket, path) = (directory.bucket.clone(), Path::parse(&directory.prefix)?);
         Ok(Directory { store: Arc::new(builder.build()?), bucket, path })
     }

@@ -204,7 +204,7 @@ fn is_for_window(headers: &HeaderMap, path: &str) -> bool {
 
 /// The page around the dashboard. Tokens and the names of Kubernetes have no characters with a meaning in HTML.
 fn frame(token: &str, session: &Session) -> Response<ReplyBody> {
-    let name = format!("{}/{}", session.namespace, session.set());
+    let name = format!("{}/{}", session.namespace, session.set().trim_end_matches("-flink"));
     let page = format!(
         "<!doctype html><html lang=\"en\"><title>{name}</title>\
          <body style=\"margin: 0; height: 100vh; display: flex; flex-direction: column; font: 14px sans-serif\">\

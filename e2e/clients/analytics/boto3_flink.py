@@ -165,7 +165,9 @@ def look_at_dashboard() -> None:
         window = urllib.request.Request(session + path, headers={"Sec-Fetch-Dest": "document"})
         with urllib.request.urlopen(window) as response:
             assert b"/index.html" in (page := response.read()) and b"<iframe" in page, page
-    with urllib.request.urlopen(session + "jobs/overview") as response:
+    of_sandbox = urllib.request.Request(session + "jobs/overview", headers={"Origin": "null"})
+    with urllib.request.urlopen(of_sandbox) as response:
+        assert response.headers.get_all("Access-Control-Allow-Origin") == ["null"], response.headers
         job = json.load(response)["jobs"][0]
     assert job["state"] == "RUNNING", job
 

@@ -24,8 +24,8 @@ pub use analytics::flink::{
     EndedTask, FlinkChildren, FlinkDecision, FlinkLoad, FlinkObserved, JobObserved, JobRequest,
     LoadHistory, NamedStream, ProgramKeys, RunSettings, SnapshotObserved, SnapshotProgress,
     SnapshotStep, StorageTask, TaskFailure, autoscales, choose_parallelism, decide_flink,
-    decide_snapshot, flink_config_maps, flink_job_id, flink_job_record, snapshot_source,
-    snapshot_trigger,
+    decide_snapshot, flink_config_maps, flink_job_id, flink_job_record,
+    flink_status_after_deletion, snapshot_source, snapshot_trigger,
 };
 pub use analytics::sql::{adopt_claim, has_outdated_claim_template};
 pub use changes::ObjectChange;

@@ -326,7 +326,7 @@ async fn erase(parts: &ControllerParts, entry: &Entry, overdue: Duration) -> Wai
             let directory = snapshot.status.and_then(|it| it.directory);
             let Some(task) = directory.map(StorageTask::Delete) else { return Ok(None) };
             let ended = analytics_snapshot::run_task(parts, &deleted.namespace, &task).await;
-            ended.err().map(|it| it.message)
+            ended.err().map(|it| format!("{task}: {}", it.message))
         }
         _ => None,
     };

@@ -2,11 +2,13 @@
 
 use k8s_openapi::api::core::v1::Namespace;
 use kube::api::{Api, Patch, PatchParams};
+use model::{Clock, SystemClock};
 use operator_core::deleted::{Deleted, Request, choose, has_data, metadata_of};
+use operator_core::flink_status_after_deletion;
 use operator_core::manifests::Settings;
 use resource_rules::identity::annotation;
 use resource_rules::names;
-use resources::Stream;
+use resources::{AnalyticsApp, Stream};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
@@ -81,10 +83,8 @@ impl Trash {
             let patch =
                 json!({"metadata": {"resourceVersion": version, "annotations": annotations}});
             api.patch(name, &params, &Patch::Merge(patch)).await?;
-        } else if matches!(kind, "FaceCollection" | "AnalyticsSnapshot") {
-            // Their status is their data, or says where it is.
-            let patch =
-                json!({"metadata": {"resourceVersion": version}, "status": stored["status"]});
+        } else if let Some(status) = status_with_data(&stored, new) {
+            let patch = json!({"metadata": {"resourceVersion": version}, "status": status});
             api.patch_status(name, &params, &Patch::Merge(patch)).await?;
         } else {
             return Ok(Taken::Proceed);
@@ -97,6 +97,18 @@ impl Trash {
             Api::<Namespace>::all(self.client.clone()).get_metadata(&deleted.namespace).await?;
         let created = namespace.metadata.creation_timestamp.map_or(0, |it| it.0.as_millisecond());
         Ok(deleted.deleted_ms < created.unsigned_abs())
+    }
+}
+
+/// The part of a deleted resource's status that is its data, or says where that is, if the new resource lacks it.
+fn status_with_data(stored: &Value, new: &Value) -> Option<Value> {
+    match stored["kind"].as_str()? {
+        "FaceCollection" | "AnalyticsSnapshot" => Some(stored["status"].clone()),
+        "AnalyticsApp" if new["status"]["flink"].is_null() => {
+            let app = AnalyticsApp::deserialize(stored).ok()?;
+            Some(json!({"flink": flink_status_after_deletion(&app, SystemClock.now())?}))
+        }
+        _ => None,
     }
 }
 

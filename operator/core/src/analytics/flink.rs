@@ -43,7 +43,9 @@ use serde_json::Value;
 
 pub use access::NamedStream;
 pub use autoscaling::{FlinkLoad, LoadHistory, autoscales, choose_parallelism};
-pub use lifecycle::{FlinkObserved, JobObserved, JobRequest, SnapshotProgress};
+pub use lifecycle::{
+    FlinkObserved, JobObserved, JobRequest, SnapshotProgress, flink_status_after_deletion,
+};
 pub use run::RunSettings;
 pub use snapshot::{
     EndedTask, SnapshotObserved, SnapshotStep, StorageTask, TaskFailure, decide_snapshot,

@@ -5,10 +5,12 @@ use std::process::{Child, Command};
 use std::time::{Duration, Instant};
 
 use aws_sdk_kinesis::primitives::Blob;
-use e2e::cluster::{flink, wait};
+use e2e::cluster::{NAMESPACE, flink, wait};
 use serde_json::{Value, json};
 
-use super::{CHANGE_MAX, SETTINGS, boto3, create, field, patch, site_with_streams, wait_for};
+use super::{
+    CHANGE_MAX, SETTINGS, boto3, create, field, patch, site_with_streams, wait_for, wait_until,
+};
 use crate::alone::storage::{bucket, configure_storage, output, upload};
 use crate::deliveries::Site;
 use crate::installed;
@@ -46,6 +48,16 @@ pub(super) async fn wait_for_results(site: &Site, wanted: &[u32]) {
         }
         tokio::time::sleep(Duration::from_secs(1)).await;
     }
+}
+
+/// The sink repeats the results since the last checkpoint, and the first new one may have begun before them. Returns the checkpoint.
+pub(super) fn wait_until_results_are_in_checkpoint(site: &Site) -> String {
+    const CHECKPOINT: &str = "{.status.flink.run.checkpoint}";
+    for _ in 0..2 {
+        let checkpoint = field(site, CHECKPOINT);
+        wait_until(site, CHECKPOINT, |found| found != checkpoint);
+    }
+    field(site, CHECKPOINT)
 }
 
 /// Counts two views with Flink's defaults, of which the maximum parallelism is 128. Returns the directory of a savepoint.
@@ -113,14 +125,30 @@ async fn a_job_continues_from_the_savepoint_of_a_plain_flink_and_another_one_fin
     wait_for(&site, "{.status.flink.run.hasWorked}", "true");
     site.fixture.kubectl(&["delete", "analyticssnapshot/aws"]);
 
+    // After a deletion, it continues from its checkpoint, and not from the snapshot that its spec still names.
+    wait_until_results_are_in_checkpoint(&site);
+    site.fixture.kubectl(&["delete", "aapp/views"]);
+    let restore = [
+        "leat-operator",
+        "deleted",
+        "restore",
+        site.fixture.namespace.name(),
+        "analyticsapp/views",
+    ];
+    let exec = ["exec", "deploy/leat-operator", "-n", NAMESPACE, "--"];
+    installed().cluster.kubectl(&[exec, restore].concat()).unwrap();
+    put_view(&site).await;
+    wait_for_results(&site, &[1, 2, 3, 4]).await;
+    wait_for(&site, "{.status.flink.run.hasWorked}", "true");
+
     let restore = json!({"type": "SKIP_RESTORE_FROM_SNAPSHOT", "snapshotName": null});
     let spec =
         json!({"flink": {"sql": format!("{RESULTS}{FINISH}")}, "snapshots": {"restore": restore}});
     patch(&site, &json!({"spec": spec}).to_string());
     boto3(&site, "analytics/boto3_flink.py", &["repeat"]);
-    wait_for_results(&site, &[1, 2, 3, 0, 0]).await;
+    wait_for_results(&site, &[1, 2, 3, 4, 0, 0]).await;
     assert_eq!(
         field(&site, "{.status.flink.run.number} {.status.flink.run.endState}"),
-        "3 FINISHED"
+        "4 FINISHED"
     );
 }

@@ -5,15 +5,16 @@ use e2e::destinations::{ACCESS_KEY, SECRET_KEY};
 use e2e::manual::Page;
 use serde_json::json;
 
-use super::migration::{COUNT, RESULTS, put_view, wait_for_results};
-use super::{SETTINGS, field, patch, site, wait_for, wait_until};
+use super::migration::{
+    COUNT, RESULTS, put_view, wait_for_results, wait_until_results_are_in_checkpoint,
+};
+use super::{SETTINGS, patch, site, wait_for};
 use crate::alone::installation::{
     Endpoint, image_tag, install_released, kubectl, load_released_image, reconnect,
 };
 use crate::{installed, manual};
 
 const RELEASED: &str = "afea42ca";
-const CHECKPOINT: &str = "{.status.flink.run.checkpoint}";
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_job_continues_with_the_key_of_its_namespace() {
@@ -42,7 +43,6 @@ async fn a_job_continues_with_the_key_of_its_namespace() {
     site.fixture.namespace.apply(&app.to_string()).unwrap();
     patch(&site, SETTINGS);
     patch(&site, r#"{"spec": {"state": "Running"}}"#);
-    // The sink repeats the results since the last checkpoint, and the first new one may have begun before them.
     let count_one_more = async |run: u32, wanted: &[u32]| {
         wait_for(
             &site,
@@ -52,11 +52,7 @@ async fn a_job_continues_with_the_key_of_its_namespace() {
         site.fixture.wait_for_condition("stream/views", "Ready", &["True"]);
         put_view(&site).await;
         wait_for_results(&site, wanted).await;
-        for _ in 0..2 {
-            let checkpoint = field(&site, CHECKPOINT);
-            wait_until(&site, CHECKPOINT, |found| found != checkpoint);
-        }
-        field(&site, CHECKPOINT)
+        wait_until_results_are_in_checkpoint(&site)
     };
     count_one_more(1, &[1]).await;
 

@@ -341,25 +341,46 @@ fn end(
         }
         _ => {}
     }
-    end_at_newest_state(wanted, run, text(wanted.now), false, flink);
+    end_at_newest_state(wanted.app, run, text(wanted.now), false, flink, wanted.now);
     None
+}
+
+/// The status with which a deleted application comes back: that of a stop without a snapshot, so it continues from its newest
+/// state. `None` if it has never run on Flink.
+#[must_use]
+pub fn flink_status_after_deletion(app: &AnalyticsApp, now: UnixMillis) -> Option<FlinkStatus> {
+    let FlinkStatus { runs, run, previous_run, pending_snapshot, snapshots, .. } =
+        app.status.as_ref()?.flink.clone()?;
+    let mut flink =
+        FlinkStatus { runs, previous_run, snapshots, was_stopped: true, ..FlinkStatus::default() };
+    match run.filter(|run| run.has_worked) {
+        Some(run) if run.end_state.as_deref() == Some(JobObserved::FINISHED) => {
+            flink.previous_run = Some(run);
+        }
+        Some(run) => {
+            end_at_newest_state(app, run, text(now), pending_snapshot.is_some(), &mut flink, now)
+        }
+        None => {}
+    }
+    Some(flink)
 }
 
 /// Ends a run at the newest state in the bucket. If the program stores its checkpoints elsewhere, and no snapshot was begun,
 /// it is the last checkpoint that Flink reported.
 fn end_at_newest_state(
-    wanted: &DesiredState<'_>,
+    app: &AnalyticsApp,
     run: FlinkRun,
     name: String,
     has_snapshot: bool,
     flink: &mut FlinkStatus,
+    now: UnixMillis,
 ) {
     let newest = run.checkpoint.clone().map(|reported| {
-        let newest = newest_state(wanted.app, &run);
+        let newest = newest_state(app, &run);
         let newest = newest.filter(|newest| has_snapshot || is_of_pattern(newest, &reported));
         newest.unwrap_or(reported)
     });
-    flink.snapshots.extend(newest.map(|newest| snapshot(&run, name, newest, wanted.now)));
+    flink.snapshots.extend(newest.map(|newest| snapshot(&run, name, newest, now)));
     flink.previous_run = Some(run);
 }
 
@@ -388,7 +409,7 @@ fn follow_snapshot(
         }
         // A JobManager that has started again since the snapshot does not know it, but the bucket has it.
         SnapshotProgress::Unknown if pending.stops_job && (has_ended || is_lost) => {
-            end_at_newest_state(wanted, run, pending.name, true, flink);
+            end_at_newest_state(wanted.app, run, pending.name, true, flink, wanted.now);
             return None;
         }
         SnapshotProgress::Unknown if has_ended => {
