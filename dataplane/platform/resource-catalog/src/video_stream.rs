@@ -6,6 +6,7 @@ use std::fmt;
 use catalog::{Entries, Store};
 use model::{StreamName, StreamUid, UnixMillis};
 use resource_rules::identity::Identified;
+use resource_rules::{Installation, warm_storage};
 use resources::video_stream::VideoStreamSpec;
 use serde::{Deserialize, Serialize};
 
@@ -96,6 +97,14 @@ impl CatalogResource for resources::VideoStream {
 
     fn id(&self) -> Option<u64> {
         self.first_id()
+    }
+
+    fn is_erased_by_operator(&self, installation: &Installation) -> bool {
+        let default = installation.tiered_storage.as_ref();
+        self.spec
+            .warm_storage
+            .as_ref()
+            .is_some_and(|own| warm_storage::erases_objects(own, default))
     }
 
     fn to_entry(&self, header: Header) -> Result<VideoStream, String> {
